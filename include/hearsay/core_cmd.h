@@ -68,6 +68,7 @@ struct hs_slot_range {
 struct hs_seed {
     char ip[HS_IP_LEN];
     uint16_t port, cport;
+    uint8_t group; /* one family of one name. The groups of a list count up from 0, without gaps */
 };
 
 enum { HS_DEFINITIONS_ATTEMPTS = 4 }; /* one round of requests, each to another kind of peer */

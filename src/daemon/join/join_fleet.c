@@ -83,6 +83,7 @@ static void update_core(struct join *j, struct fleet_join *f, bool is_complete)
         memcpy(a->seeds[i].ip, j->seeds[i].ip, HS_IP_LEN);
         a->seeds[i].port = j->seeds[i].port;
         a->seeds[i].cport = j->seeds[i].cport;
+        a->seeds[i].group = j->seeds[i].group;
     }
     a->has_new_seeds =
         f->given == NULL || f->given_n != j->seeds_n || memcmp(f->given, a->seeds, size) != 0;

@@ -8,8 +8,7 @@
 #include "hearsay/host.h"
 
 enum {
-    JOIN_SEEDS_MAX =
-        HS_SEEDS_MAX, /* addresses asked in one round; further ones are left out and logged */
+    JOIN_SEEDS_MAX = HS_SEEDS_MAX, /* addresses asked in one round; further ones take turns */
     JOIN_WHY_LEN = 400,
     BUS_PORT_OFFSET = 10000,
     /* Ids are kept as hashes. Only the first so many of one seed count, which two views of one
@@ -41,6 +40,7 @@ struct seed {
     const char *name;
     char ip[HS_IP_LEN];
     uint16_t port, cport; /* cport: as it reports, or 10000 above the client port */
+    uint8_t group;        /* as in struct hs_seed */
     struct hs_node_id id;
     bool is_hearsay, is_monitor;
     bool is_named, has_other_name, has_left;
@@ -125,7 +125,8 @@ struct join {
     struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
     struct hs_prng prng;
     struct join_reports reports;
-    struct lookup *lookups[HS_JOIN_MAX]; /* join_names.c */
+    struct lookup *lookups[HS_JOIN_MAX]; /* join_names.c, like the next field */
+    int64_t shares_move_at;
     uint32_t seeds_n;
     struct seed seeds[JOIN_SEEDS_MAX];
     struct hs_host_memory addresses; /* join_address.c, like the next fields */

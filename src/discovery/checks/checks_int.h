@@ -38,8 +38,6 @@ bool damping_keeps(const struct damping *d);
 
 /* ---- lookups.c: host names, resolved on threads of their own ---- */
 
-enum { LOOKUP_ADDRESSES_SIZE = 512 }; /* further addresses of a name are not tried */
-
 /* The result of a probe whose resolver gave no answer, and which knows no earlier address. */
 enum { CHECK_UNSENT = CHECK_RUNS - 1 };
 
@@ -68,6 +66,7 @@ uint16_t grpc_result(long status, const uint8_t *body, size_t n);
 
 /* The transfers of libcurl. Starts zeroed, and costs nothing before the first transfer. */
 struct transfers {
+    bool has_closed; /* libcurl has closed a socket in its last call */
     void *multi;
     struct lookups *lookups;
     int wake_fd;

@@ -19,8 +19,9 @@ struct lookup {
     atomic_bool is_running; /* meanwhile, the look-up's thread owns `result` and `addresses` */
     uint32_t probes_n;
     uint16_t result;
-    char name[HS_ENDPOINT_TEXT_LEN], addresses[LOOKUP_ADDRESSES_SIZE];
-    char last[LOOKUP_ADDRESSES_SIZE]; /* of the last answer before this look-up, or "" */
+    char name[HS_ENDPOINT_TEXT_LEN];
+    char *addresses; /* all of them, as CURLOPT_RESOLVE lists them, or NULL */
+    char *last;      /* of the last answer before this look-up, or NULL */
 };
 
 struct lookups {
@@ -34,20 +35,28 @@ void lookups_destroy(struct lookups *all)
 {
     if (all == NULL || atomic_fetch_sub(&all->holders, 1) > 1)
         return;
+    for (uint32_t i = 0; i < all->n; i++) {
+        hs_free(all->v[i].addresses);
+        hs_free(all->v[i].last);
+    }
     close(all->wake_fd);
     hs_free(all);
 }
 
 static void put_addresses(struct lookup *l, const struct addrinfo *found)
 {
-    char ip[NI_MAXHOST];
-    size_t n = 0;
-    for (; found != NULL; found = found->ai_next) {
+    char ip[INET6_ADDRSTRLEN];
+    size_t n = 0, size = 0;
+    for (const struct addrinfo *a = found; a != NULL; a = a->ai_next)
+        size += sizeof(ip) + sizeof(",[]");
+    if ((l->addresses = hs_alloc(size)) == NULL)
+        l->result = HS_CHECK_NO_RESOURCES;
+    for (; found != NULL && l->addresses != NULL; found = found->ai_next) {
         if (getnameinfo(found->ai_addr, found->ai_addrlen, ip, sizeof(ip), NULL, 0,
                         NI_NUMERICHOST) != 0 ||
-            strchr(ip, '%') != NULL || n + strlen(ip) + sizeof(",[]") > sizeof(l->addresses))
+            strchr(ip, '%') != NULL)
             continue;
-        n += (size_t)snprintf(l->addresses + n, sizeof(l->addresses) - n,
+        n += (size_t)snprintf(l->addresses + n, size - n,
                               found->ai_family == AF_INET6 ? "%s[%s]" : "%s%s", n > 0 ? "," : "",
                               ip);
         l->result = HS_CHECK_PASSED;
@@ -88,10 +97,17 @@ static struct lookups *create(int wake_fd)
 
 static struct lookup *begin(struct lookups *all, struct lookup *l, const char *name)
 {
-    if (strcasecmp(l->name, name) != 0 || l->result == HS_CHECK_UNRESOLVED)
-        l->last[0] = '\0';
-    else if (l->result == HS_CHECK_PASSED)
-        memcpy(l->last, l->addresses, sizeof(l->last));
+    if (l->result == HS_CHECK_PASSED) {
+        hs_free(l->last);
+        l->last = l->addresses;
+    } else {
+        hs_free(l->addresses);
+    }
+    l->addresses = NULL;
+    if (strcasecmp(l->name, name) != 0 || l->result == HS_CHECK_UNRESOLVED) {
+        hs_free(l->last);
+        l->last = NULL;
+    }
     l->result = HS_CHECK_NO_RESOURCES;
     l->all = all;
     snprintf(l->name, sizeof(l->name), "%s", name);
@@ -131,8 +147,8 @@ uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **ad
     uint16_t result = !atomic_load(&l->is_running) ? l->result
                       : is_overdue                 ? CHECK_UNSENT
                                                    : CHECK_RUNS;
-    *addresses = result == CHECK_UNSENT ? l->last : l->addresses;
-    return result == CHECK_UNSENT && l->last[0] != '\0' ? HS_CHECK_PASSED : result;
+    *addresses = result == HS_CHECK_PASSED ? l->addresses : l->last;
+    return result == CHECK_UNSENT && l->last != NULL ? HS_CHECK_PASSED : result;
 }
 
 void lookups_leave(struct lookup *l)

@@ -166,11 +166,14 @@ static bool set_tls(struct probe *p, struct hs_fields check)
 static bool set_url(struct probe *p, struct hs_fields check, const char *addresses)
 {
     const char *name = p->is_foreign ? NULL : hs_fields_get(check, "server-name=", NULL);
-    char text[HS_ENDPOINT_TEXT_LEN + LOOKUP_ADDRESSES_SIZE + 16], *url = NULL;
+    char text[HS_ENDPOINT_TEXT_LEN + 16], *url = NULL;
     bool ok = true, is_any = strcmp(p->host, "[::]") == 0;
     if (addresses != NULL) {
-        snprintf(text, sizeof(text), "+%s:%u:%s", p->host, p->port, addresses);
-        ok = append(&p->addresses, text);
+        size_t size = sizeof(text) + strlen(addresses);
+        char *entry = hs_alloc_raw(size);
+        ok = entry != NULL && snprintf(entry, size, "+%s:%u:%s", p->host, p->port, addresses) > 0 &&
+             append(&p->addresses, entry);
+        hs_free(entry);
     }
     if (ok && (name != NULL || is_any)) {
         snprintf(text, sizeof(text), "::%s:%u", is_any ? "localhost" : p->host, p->port);

@@ -10,6 +10,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <unistd.h>
 
 enum { REDIRECTS_MAX = 10 }; /* as in Consul */
 
@@ -27,6 +28,13 @@ static void end_request(struct probe *p, struct transfers *all)
     p->lookup = NULL;
 }
 
+/* After a failed address, libcurl 7.88 dials the next one only when it is called again. */
+static int close_socket(void *transfers, curl_socket_t fd)
+{
+    ((struct transfers *)transfers)->has_closed = true;
+    return close(fd);
+}
+
 static uint16_t send_request(struct probe *p, struct transfers *all, struct hs_fields check,
                              const char *addresses)
 {
@@ -35,6 +43,8 @@ static uint16_t send_request(struct probe *p, struct transfers *all, struct hs_f
     p->reply = (struct reply){.grpc_status = -1};
     p->easy = curl_easy_init();
     bool ok = p->easy != NULL && request_prepare(p, check, addresses) &&
+              curl_easy_setopt(p->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket) == CURLE_OK &&
+              curl_easy_setopt(p->easy, CURLOPT_CLOSESOCKETDATA, (void *)all) == CURLE_OK &&
               curl_multi_add_handle(all->multi, p->easy) == CURLM_OK;
     return ok ? CHECK_RUNS : HS_CHECK_NO_RESOURCES;
 }
@@ -218,7 +228,10 @@ void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int t
         hs_retry_pause("wait for checks", errno, timeout_ms);
     for (uint32_t i = 0; i < n; i++)
         fds[i].revents = others[i].revents;
-    curl_multi_perform(all->multi, &left);
+    do {
+        all->has_closed = false;
+        curl_multi_perform(all->multi, &left);
+    } while (all->has_closed && left > 0);
     for (const CURLMsg *m; (m = curl_multi_info_read(all->multi, &left)) != NULL;) {
         char *probe = NULL;
         curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &probe);

@@ -89,7 +89,7 @@ struct lane {
     bool was_refused; /* the connection for questions, by a dead one's host */
 };
 
-enum { GUARD_IO_SEEDS_MAX = 64 }; /* further addresses of `join` are found through the first ones */
+enum { GUARD_IO_SEEDS_MAX = 64 }; /* a further address of `join` replaces the oldest */
 
 struct trust {
     struct address seeds[GUARD_IO_SEEDS_MAX]; /* under the lock */

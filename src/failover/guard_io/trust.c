@@ -30,7 +30,9 @@ void hs_guard_io_seed(struct hs_guard_io *p, const char *ip, uint16_t port)
     hs_lock_take(p->lock);
     while (i < t->seeds_n && (t->seeds[i].port != port || strcmp(t->seeds[i].ip, a.ip) != 0))
         i++;
-    if (i == t->seeds_n && i < GUARD_IO_SEEDS_MAX)
+    if (i == GUARD_IO_SEEDS_MAX)
+        memmove(t->seeds, t->seeds + 1, --t->seeds_n * sizeof(a));
+    if (i >= t->seeds_n)
         t->seeds[t->seeds_n++] = a;
     hs_lock_release(p->lock);
 }

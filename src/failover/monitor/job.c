@@ -27,6 +27,8 @@ bool job_is_done(const struct job *j)
 
 void job_release(struct job *j)
 {
-    if (j != NULL && atomic_fetch_sub(&j->holders, 1) == 1)
-        hs_free(j);
+    if (j == NULL || atomic_fetch_sub(&j->holders, 1) > 1)
+        return;
+    hs_free(j->result);
+    hs_free(j);
 }

@@ -13,6 +13,7 @@
 struct job {
     atomic_int holders;
     void (*run)(struct job *j);
+    void *result; /* from hs_alloc(), or NULL; freed with the job */
 };
 
 /* False: there is no thread, and the job was freed. */

@@ -34,12 +34,18 @@ bool resolver_init(struct resolver *r, uint32_t names_max)
     return r->names != NULL;
 }
 
+static void free_name(struct name *name)
+{
+    hs_free(name->addresses.ips);
+    hs_free(name);
+}
+
 void resolver_fini(struct resolver *r)
 {
     for (uint32_t i = 0; i < RESOLVER_LOOKUPS_MAX; i++)
         job_release((struct job *)r->lookups[i]);
     for (uint32_t i = 0; i < r->names_n; i++)
-        hs_free(r->names[i]);
+        free_name(r->names[i]);
     hs_free(r->names);
 }
 
@@ -71,6 +77,7 @@ void resolver_get(struct resolver *r, const char *host, int64_t max_age_ms, hs_m
     out->n = 0;
     out->error = 0;
     if (strlen(host) < HS_IP_LEN && hs_wire_ip_valid(host)) {
+        out->ips = &out->numeric;
         memcpy(out->ips[out->n++], host, strlen(host) + 1);
         return;
     }
@@ -88,13 +95,17 @@ void resolver_get(struct resolver *r, const char *host, int64_t max_age_ms, hs_m
     }
 }
 
-static void collect(const struct addrinfo *list, int family, struct addresses *out)
+/* Adds the list's first address of that family. Returns the rest of the list. */
+static const struct addrinfo *take_next(const struct addrinfo *list, int family,
+                                        struct addresses *out)
 {
-    for (; list != NULL && out->n < RESOLVER_ADDRESSES_MAX; list = list->ai_next)
-        if (list->ai_family == family &&
-            getnameinfo(list->ai_addr, list->ai_addrlen, out->ips[out->n], HS_IP_LEN, NULL, 0,
-                        NI_NUMERICHOST) == 0)
-            out->n++;
+    while (list != NULL && list->ai_family != family)
+        list = list->ai_next;
+    if (list == NULL)
+        return NULL;
+    out->n += getnameinfo(list->ai_addr, list->ai_addrlen, out->ips[out->n], HS_IP_LEN, NULL, 0,
+                          NI_NUMERICHOST) == 0;
+    return list->ai_next;
 }
 
 /* On the job's thread. */
@@ -106,14 +117,23 @@ static void look_up(struct job *job)
         getaddrinfo(l->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &list);
     if (l->found.error != 0)
         return;
-    collect(list, AF_INET, &l->found);
-    collect(list, AF_INET6, &l->found);
+    size_t n = 0;
+    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
+        n++;
+    job->result = l->found.ips = hs_alloc(n * HS_IP_LEN);
+    if (job->result == NULL)
+        l->found.error = EAI_MEMORY;
+    for (const struct addrinfo *v4 = list, *v6 = list; job->result != NULL && n-- > 0;) {
+        v4 = take_next(v4, AF_INET, &l->found);
+        v6 = take_next(v6, AF_INET6, &l->found);
+    }
     freeaddrinfo(list);
 }
 
 /* True if the first address or the error changed. Round-robin DNS changes neither. */
-static bool adopt(struct addresses *old, struct addresses *found)
+static bool adopt(struct lookup *l)
 {
+    struct addresses *old = &l->name->addresses, *found = &l->found;
     bool is_changed = old->error != found->error;
     old->error = found->error;
     if (found->n == 0)
@@ -124,7 +144,8 @@ static bool adopt(struct addresses *old, struct addresses *found)
         memcpy(found->ips[i], found->ips[0], HS_IP_LEN);
         memcpy(found->ips[0], old->ips[0], HS_IP_LEN);
     }
-    is_changed = is_changed || strcmp(old->ips[0], found->ips[0]) != 0;
+    is_changed = is_changed || old->n == 0 || strcmp(old->ips[0], found->ips[0]) != 0;
+    l->job.result = old->ips;
     *old = *found;
     return is_changed;
 }
@@ -156,7 +177,7 @@ static void sweep(struct resolver *r, hs_mono now)
     for (uint32_t i = 0; i < r->names_n; i++) {
         struct name *name = r->names[i];
         if (name->state == NAME_CACHED && hs_mono_since(now, name->used_at) > UNUSED_MS)
-            hs_free(name);
+            free_name(name);
         else
             r->names[kept++] = name;
     }
@@ -170,7 +191,7 @@ bool resolver_step(struct resolver *r, hs_mono now)
     for (uint32_t i = 0; i < RESOLVER_LOOKUPS_MAX; i++) {
         struct lookup *l = r->lookups[i];
         if (l != NULL && job_is_done(&l->job)) {
-            is_changed = adopt(&l->name->addresses, &l->found) || is_changed;
+            is_changed = adopt(l) || is_changed;
             l->name->state = NAME_CACHED;
             l->name->resolved_at = now;
             job_release(&l->job);

@@ -9,14 +9,15 @@
 #include "hearsay/conf.h"
 
 enum {
-    RESOLVER_ADDRESSES_MAX = 8, /* kept of one name */
-    RESOLVER_LOOKUPS_MAX = 8,   /* at one time; further names wait */
-    RESOLVER_FRESH_MS = 30000,  /* for a name whose server answers */
-    RESOLVER_URGENT_MS = 1000,  /* for a name whose server does not */
+    RESOLVER_LOOKUPS_MAX = 8,  /* at one time; further names wait */
+    RESOLVER_FRESH_MS = 30000, /* for a name whose server answers */
+    RESOLVER_URGENT_MS = 1000, /* for a name whose server does not */
 };
 
 struct addresses {
-    char ips[RESOLVER_ADDRESSES_MAX][HS_IP_LEN]; /* IPv4 first; ips[0] stays while it is valid */
+    /* All addresses. The families alternate, IPv4 first, and ips[0] stays while it is valid. */
+    char (*ips)[HS_IP_LEN];
+    char numeric[HS_IP_LEN]; /* what `ips` points to if the host is no name */
     uint32_t n;
     int error; /* of the last lookup, for gai_strerror(); 0 for none */
 };
@@ -31,8 +32,8 @@ struct resolver {
 
 bool resolver_init(struct resolver *r, uint32_t names_max);
 void resolver_fini(struct resolver *r);
-/* Copies a numeric address, or what is known of a name: nothing at first, or if the cache is full.
- */
+/* Gives a numeric address, or what is known of a name: nothing at first, or if the cache is full.
+ * The addresses are valid until the next resolver_step(). */
 void resolver_get(struct resolver *r, const char *host, int64_t max_age_ms, hs_mono now,
                   struct addresses *out);
 /* Collects finished lookups and starts new ones. True if an answer changed. */

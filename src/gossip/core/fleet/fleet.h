@@ -93,7 +93,7 @@ struct join {
     bool has_other_seed;         /* the current round has found a seed to wait for */
     bool is_seed;                /* the current round has found this node */
     uint32_t seed_ix, untried_n; /* the current round */
-    uint32_t contact_ix;
+    uint32_t group_ix, contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
     int64_t seeds_at;     /* no seed is tried before this time */
     int64_t slots_met_at; /* when a stranger that knows slots was last met, or 0 */

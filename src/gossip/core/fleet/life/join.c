@@ -116,6 +116,20 @@ static void try_next_seed(struct hs_core *c)
         j->has_other_seed = true;
 }
 
+/* Hosts that do not answer can use up a round's attempts, so each group starts a round in turn. */
+static uint32_t first_seed_ix(struct hs_core *c)
+{
+    struct join *j = &c->fleet.join;
+    uint64_t group = (c->own.process + j->group_ix++) % (j->seeds[j->seeds_n - 1].group + 1U);
+    uint32_t before_n = 0, n = 0;
+
+    for (uint32_t i = 0; i < j->seeds_n; i++) {
+        before_n += j->seeds[i].group < group;
+        n += j->seeds[i].group == group;
+    }
+    return before_n + hs_prng_below(&c->prng, n);
+}
+
 /* A round tries one seed after the other, from a random seed on. */
 static void try_seeds(struct hs_core *c)
 {
@@ -131,7 +145,7 @@ static void try_seeds(struct hs_core *c)
         j->round_at = NEVER;
         j->has_other_seed = j->is_seed = false;
         j->untried_n = j->seeds_n;
-        j->seed_ix = hs_prng_below(&c->prng, j->seeds_n);
+        j->seed_ix = first_seed_ix(c);
     }
     while (j->referrals_n + j->untried_n > 0 && !is_waiting(c, &is_running))
         if (j->referrals_n > 0)
