@@ -76,14 +76,14 @@ hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks wire_ask wire_checkpoint linger)
 hs_module(format/resp)
-hs_module(format/topo HEADERS topo tags USES base wire)
+hs_module(format/topo HEADERS topo node_line tags USES base wire)
 hs_module(services/definitions HEADERS definitions services offer deltas USES base wire)
 hs_module(services/catalog HEADERS catalog selection USES base topo definitions)
 hs_module(services/registry USES base sync definitions)
 hs_module(host HEADERS host cpu_limit USES base wire topo LIBS ${MNL_LIB})
 hs_module(conf HEADERS conf omitted USES base wire resp topo definitions LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_module(client HEADERS client transport session server_text USES base wire resp tls
+hs_module(client HEADERS client transport session server_text USES base wire resp topo tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
 hs_module(gossip/core HEADERS core core_action core_cmd core_event core_asks core_checkpoint

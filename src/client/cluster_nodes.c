@@ -4,6 +4,8 @@
  */
 #include "hearsay/server_text.h"
 
+#include "hearsay/node_line.h"
+
 #include <string.h>
 
 static bool small_number(struct hs_arg text, uint16_t max, uint16_t *out)
@@ -24,22 +26,10 @@ bool hs_text_id(struct hs_arg text, struct hs_node_id *id)
 
 static uint16_t flags_of(struct hs_arg words)
 {
-    static const struct {
-        const char *word;
-        uint16_t flag;
-    } known[] = {
-        {"master", HS_NODE_MASTER},       {"slave", HS_NODE_SLAVE},
-        {"myself", HS_NODE_MYSELF},       {"fail?", HS_NODE_PFAIL},
-        {"fail", HS_NODE_FAIL},           {"noaddr", HS_NODE_NOADDR},
-        {"handshake", HS_NODE_HANDSHAKE}, {"nofailover", HS_NODE_NOFAILOVER},
-        {"primary", HS_NODE_MASTER},      {"replica", HS_NODE_SLAVE},
-    };
     uint16_t flags = 0;
     while (words.n > 0) {
         struct hs_arg word = hs_text_cut(&words, ',');
-        for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-            if (hs_text_is(word, known[i].word))
-                flags |= known[i].flag;
+        flags |= hs_node_flag_parse(word.p, word.n);
     }
     return flags;
 }

@@ -12,7 +12,7 @@ static void check(const struct view *v)
 {
     char why[VIEW_WHY_LEN];
     const struct hs_topo *t = v->topo;
-    size_t n;
+    struct hs_buffer text = {0};
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *node = &t->nodes[i];
         HS_ASSERT(view_find(v, &node->id) == i);
@@ -20,13 +20,14 @@ static void check(const struct view *v)
         HS_ASSERT(node->slots_n == 0 || (node->flags & HS_NODE_MASTER) != 0);
         HS_ASSERT((node->flags & HS_NODE_MYSELF) == 0);
     }
-    char *text = view_text(v, "", &n);
-    struct view *again = view_parse(text, n, NODES_MAX, why);
+    hs_buffer_puts(&text, "");
+    view_text(v, &text);
+    struct view *again = view_parse(text.p, text.n, NODES_MAX, why);
     HS_ASSERT(again != NULL);
     HS_ASSERT(again->topo->slots_assigned == t->slots_assigned);
     HS_ASSERT(memcmp(again->topo->owner, t->owner, sizeof(t->owner)) == 0);
     view_destroy(again);
-    hs_free(text);
+    hs_buffer_free(&text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)

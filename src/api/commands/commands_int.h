@@ -17,6 +17,7 @@
 #include "hearsay/buffer.h"
 #include "hearsay/call.h"
 #include "hearsay/commands.h"
+#include "hearsay/node_line.h"
 #include "hearsay/renderer.h"
 #include "hearsay/resp.h"
 #include "hearsay/selection.h"
@@ -450,17 +451,6 @@ void commands_events_off(struct session *s);
 bool commands_events_deliver(struct reactor *r, uint32_t reached);
 
 /* ---- topology replies ---- */
-/* Who owns which slots, prepared in one pass. */
-struct ranges {
-    struct {
-        uint16_t first, last, node;
-        int32_t next; /* of the same node, -1 at the end */
-    } * v;
-    int32_t *head; /* per node, -1 for none */
-    uint32_t n;
-};
-bool commands_ranges_init(struct ranges *r, const struct hs_topo *t);
-void commands_ranges_fini(struct ranges *r);
 
 /* Who asks, as far as ports and addresses depend on it, and what it is to be sent to. */
 struct reader {
@@ -474,7 +464,7 @@ struct reader commands_reader(const struct session *s, const struct hs_published
  * asked. redis-cli --cluster asks each node, and passes over such a one when it looks for
  * masters to give slots and replicas to. In the view it is the master it is on the bus. */
 void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_t node,
-                         const struct ranges *r, struct reader to);
+                         const struct hs_owned_ranges *r, struct reader to);
 bool commands_nodes_text(struct hs_buffer *out, const struct hs_topo *t, struct reader to);
 bool commands_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
 bool commands_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);

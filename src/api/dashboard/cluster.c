@@ -5,6 +5,7 @@
 #include "dashboard_int.h"
 
 #include "hearsay/link_facts.h"
+#include "hearsay/node_line.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,18 +43,10 @@ static void put_ago(struct hs_buffer *out, const struct view *v, const char *key
 
 static void put_flags(struct hs_buffer *out, uint16_t flags)
 {
-    static const struct {
-        uint16_t bit;
-        const char *name; /* as CLUSTER NODES has it */
-    } names[] = {
-        {HS_NODE_MYSELF, "myself"},         {HS_NODE_MASTER, "master"}, {HS_NODE_SLAVE, "slave"},
-        {HS_NODE_PFAIL, "fail?"},           {HS_NODE_FAIL, "fail"},     {HS_NODE_NOADDR, "noaddr"},
-        {HS_NODE_NOFAILOVER, "nofailover"},
-    };
     hs_json_open(out, "flags", '[');
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-        if ((flags & names[i].bit) != 0)
-            hs_json_string(out, NULL, names[i].name);
+    flags &= (uint16_t)~HS_NODE_HANDSHAKE;
+    for (const char *word; (word = hs_node_flags_shift(&flags)) != NULL;)
+        hs_json_string(out, NULL, word);
     hs_json_close(out, ']');
 }
 
@@ -171,20 +164,23 @@ void dashboard_put_node_keys(struct hs_buffer *out, const struct hs_topo *t,
 static void put_slots(struct hs_buffer *out, const struct view *v)
 {
     const struct hs_topo *t = v->topo;
+    struct hs_owned_ranges r;
+    if (!hs_owned_ranges_init(&r, t)) {
+        out->failed = true;
+        return;
+    }
     hs_json_open(out, "slots", '[');
-    for (uint32_t first = 0, last; first < HS_SLOTS; first = last + 1) {
-        uint16_t owner = t->owner[first];
-        for (last = first; last + 1 < HS_SLOTS && t->owner[last + 1] == owner;)
-            last++;
-        if (owner == HS_TOPO_NONE || !is_shown(v, owner))
+    for (const struct hs_owned_range *s = r.v; s < r.v + r.n; s++) {
+        if (!is_shown(v, s->node))
             continue;
         hs_json_open(out, NULL, '[');
-        hs_json_int(out, NULL, first);
-        hs_json_int(out, NULL, last);
-        dashboard_put_id(out, NULL, &t->nodes[owner].id);
+        hs_json_int(out, NULL, s->first);
+        hs_json_int(out, NULL, s->last);
+        dashboard_put_id(out, NULL, &t->nodes[s->node].id);
         hs_json_close(out, ']');
     }
     hs_json_close(out, ']');
+    hs_owned_ranges_fini(&r);
 }
 
 static void put_open_slots(struct hs_buffer *out, const struct view *v, const char *key,

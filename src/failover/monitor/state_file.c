@@ -75,13 +75,14 @@ void state_file_load(struct hs_monitor *m)
 static void start_save(struct hs_monitor *m)
 {
     char header[HEADER_LEN];
-    size_t n = 0;
+    struct hs_buffer text = {0};
     write_header(m, m->uses_tls, header);
-    char *text = view_text(m->known, header, &n);
+    hs_buffer_puts(&text, header);
+    view_text(m->known, &text);
     m->file.saved_at = m->now.mono;
-    if (text != NULL && hs_save_begin(&m->file.save, m->wiring.state_file, text, n, -1) == 0)
+    if (!text.failed && hs_save_begin(&m->file.save, m->wiring.state_file, text.p, text.n, -1) == 0)
         m->file.digest = m->known->digest;
-    hs_free(text);
+    hs_buffer_free(&text);
 }
 
 static void collect_save(struct hs_monitor *m)

@@ -1,72 +1,38 @@
 /* text.c - a view as the text of the state file, and zones from a reply to CLUSTER SHARDS. */
 #include "view.h"
 
+#include "hearsay/node_line.h"
+
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-enum {
-    LINE_LEN = 2 * HS_ID_LEN + HS_IP_LEN + 80, /* without slots */
-    RANGE_LEN = 12,
-    ZONE_LEN = 256,
-};
+enum { ZONE_LEN = 256 };
 
-/* Chains each node's slot ranges: first[node] is its lowest range, next[slot] the one after. */
-struct ranges {
-    uint16_t first[HS_TOPO_NONE], next[HS_SLOTS];
-};
-
-static uint32_t chain_ranges(const struct hs_topo *t, struct ranges *r)
-{
-    uint32_t n = 0;
-    memset(r->first, 0xff, t->nodes_n * sizeof(r->first[0]));
-    for (uint32_t slot = HS_SLOTS; slot-- > 0;) {
-        uint16_t owner = t->owner[slot];
-        if (owner == HS_TOPO_NONE || (slot > 0 && t->owner[slot - 1] == owner))
-            continue;
-        r->next[slot] = r->first[owner];
-        r->first[owner] = (uint16_t)slot;
-        n++;
-    }
-    return n;
-}
-
-static size_t write_node(const struct hs_topo *t, uint32_t ix, const struct ranges *r, char *out,
-                         size_t max)
+static void put_node(struct hs_buffer *out, const struct hs_topo *t, uint32_t ix,
+                     const struct hs_owned_ranges *r)
 {
     const struct hs_topo_node *n = &t->nodes[ix];
     bool has_master = n->master != HS_TOPO_NONE;
-    size_t len = (size_t)snprintf(
-        out, max, "%.*s %s:%u@%u %s %.*s 0 0 %" PRIu64 " disconnected", HS_ID_LEN, n->id.hex, n->ip,
-        (unsigned)n->port, (unsigned)n->cport, (n->flags & HS_NODE_SLAVE) != 0 ? "slave" : "master",
-        HS_ID_LEN, has_master ? t->nodes[n->master].id.hex : "-", n->config_epoch);
-    for (uint32_t first = r->first[ix]; first != HS_TOPO_NONE; first = r->next[first]) {
-        uint32_t last = first;
-        while (last + 1 < HS_SLOTS && t->owner[last + 1] == ix)
-            last++;
-        len += (size_t)snprintf(out + len, max - len, " %" PRIu32 "-%" PRIu32, first, last);
-    }
-    out[len++] = '\n';
-    return len;
+    hs_buffer_printf(out, "%.*s %s:%u@%u %s %.*s 0 0 %" PRIu64 " disconnected", HS_ID_LEN,
+                     n->id.hex, n->ip, (unsigned)n->port, (unsigned)n->cport,
+                     (n->flags & HS_NODE_SLAVE) != 0 ? "slave" : "master", HS_ID_LEN,
+                     has_master ? t->nodes[n->master].id.hex : "-", n->config_epoch);
+    /* Unlike CLUSTER NODES, this file gives a single slot as a range too. */
+    for (const struct hs_owned_range *s = r->of_node[ix]; s != NULL; s = s->next)
+        hs_buffer_printf(out, " %u-%u", s->first, s->last);
+    hs_buffer_puts(out, "\n");
 }
 
-char *view_text(const struct view *v, const char *header, size_t *n)
+void view_text(const struct view *v, struct hs_buffer *out)
 {
-    const struct hs_topo *t = v->topo;
-    struct ranges *r = hs_reserve(sizeof(*r));
-    if (r == NULL)
-        return NULL;
-    size_t max =
-        strlen(header) + (size_t)t->nodes_n * LINE_LEN + (size_t)chain_ranges(t, r) * RANGE_LEN + 1;
-    char *text = hs_alloc(max);
-    if (text != NULL) {
-        *n = (size_t)snprintf(text, max, "%s", header);
-        for (uint32_t i = 0; i < t->nodes_n; i++)
-            *n += write_node(t, i, r, text + *n, max - *n);
-        HS_ASSERT(*n < max);
+    struct hs_owned_ranges r;
+    if (!hs_owned_ranges_init(&r, v->topo)) {
+        out->failed = true;
+        return;
     }
-    hs_free(r);
-    return text;
+    for (uint32_t i = 0; i < v->topo->nodes_n; i++)
+        put_node(out, v->topo, i, &r);
+    hs_owned_ranges_fini(&r);
 }
 
 /* The value of a key in a flat array of keys and values. */

@@ -10,6 +10,7 @@
 #ifndef HEARSAY_MONITOR_VIEW_H
 #define HEARSAY_MONITOR_VIEW_H
 
+#include "hearsay/buffer.h"
 #include "hearsay/resp.h"
 #include "hearsay/topo.h"
 
@@ -62,8 +63,8 @@ struct view *view_parse(const char *text, size_t n, uint32_t nodes_max, char why
 
 /* ---- text.c ---- */
 
-/* Writes what view_parse() reads, without failure flags and times. hs_free() the result. */
-char *view_text(const struct view *v, const char *header, size_t *n);
+/* Writes what view_parse() reads, without failure flags and times. */
+void view_text(const struct view *v, struct hs_buffer *out);
 /* From a reply to CLUSTER SHARDS: a view whose nodes have only an ID and a zone. */
 struct view *view_zones(struct hs_reply shards, uint32_t nodes_max);
 

@@ -1,48 +1,26 @@
 /* One node's line: id, address, flags, master, times, epoch, link, slots. */
 #include "store_int.h"
 
+#include "hearsay/node_line.h"
+
 #include <stdio.h>
 #include <string.h>
 
-/* A node in handshake has a made-up id and is never written. */
-static const struct {
-    const char *word;
-    uint16_t flag;
-} flag_words[] = {
-    {"myself", HS_NODE_MYSELF},
-    {"master", HS_NODE_MASTER},
-    {"primary", HS_NODE_MASTER},
-    {"slave", HS_NODE_SLAVE},
-    {"replica", HS_NODE_SLAVE},
-    {"fail?", HS_NODE_PFAIL},
-    {"fail", HS_NODE_FAIL},
-    {"noaddr", HS_NODE_NOADDR},
-    {"nofailover", HS_NODE_NOFAILOVER},
-    {"noflags", 0},
-};
-
-enum { FLAG_WORDS = sizeof(flag_words) / sizeof(flag_words[0]) };
-
-static bool one_flag(const char *word, size_t n, uint16_t *flags)
+/* Adds the flag of one word. A well-formed word of a newer server is dropped, because the bus
+ * repeats the flags. A node in handshake is never saved, so that word shows a damaged line. */
+static bool take_flag(struct nodesconf *p, const char *word, size_t n, uint16_t *flags)
 {
-    for (size_t i = 0; i < FLAG_WORDS; i++) {
-        if (strlen(flag_words[i].word) == n && memcmp(flag_words[i].word, word, n) == 0) {
-            *flags = (uint16_t)(*flags | flag_words[i].flag);
-            return true;
-        }
+    uint16_t flag = hs_node_flag_parse(word, n);
+    if ((flag != 0 && flag != HS_NODE_HANDSHAKE) ||
+        (n == strlen("noflags") && memcmp(word, "noflags", n) == 0)) {
+        *flags |= flag;
+        return true;
     }
-    return false;
-}
-
-/* A newer server's word, such as they are: what it means is said on the bus again. One that
- * has no place in the file, or is none, shows that the line is broken. */
-static bool drop_flag(struct nodesconf *p, const char *word, size_t n)
-{
     size_t letters = 0;
     while (letters < n && ((word[letters] >= 'a' && word[letters] <= 'z') ||
                            (letters > 0 && strchr("-_?", word[letters]) != NULL)))
         letters++;
-    if (n == 0 || letters < n || (n == 9 && memcmp(word, "handshake", n) == 0))
+    if (n == 0 || letters < n || flag == HS_NODE_HANDSHAKE)
         return nodesconf_refuse(p, "unknown flag '%.*s'", nodesconf_clip(n), word);
     if (p->flags_dropped++ == 0)
         snprintf(p->flag_dropped, sizeof(p->flag_dropped), "%.*s", nodesconf_clip(n), word);
@@ -55,7 +33,7 @@ static bool flags_field(struct nodesconf *p, const struct hs_arg *arg, uint16_t 
     for (;;) {
         const char *comma = memchr(word, ',', (size_t)(end - word));
         size_t n = (size_t)((comma != NULL ? comma : end) - word);
-        if (!one_flag(word, n, flags) && !drop_flag(p, word, n))
+        if (!take_flag(p, word, n, flags))
             return false;
         if (comma == NULL)
             break;
@@ -84,8 +62,7 @@ static bool master_field(struct nodesconf *p, const struct hs_arg *arg, uint16_t
     return true;
 }
 
-/* A time in the file is from another life of the process: whatever was pending
- * or heard then counts from now. */
+/* The times in the file belong to an earlier process, so any time that is set counts from now. */
 static bool time_field(struct nodesconf *p, const struct hs_arg *arg, const char *what,
                        int64_t *time_ms)
 {

@@ -1,96 +1,47 @@
-/* A topology into nodes.conf, readable by every stock version.
+/* text.c - writes a topology as a nodes.conf that every version of Redis and Valkey can load.
  *
- * The form is 7.2's, except that fields with nothing to say are left out
- * (tls-port=0, a shard id nobody told us). Later loaders do not miss them, and
- * 7.0, which takes everything after the first comma for the host name, finds
- * plain lines wherever its own cluster could have written them.
+ * The form is that of Redis 7.2, but empty fields are left out (tls-port=0, an unknown shard ID).
+ * Later versions do not need those fields. Redis 7.0 takes everything after the first comma for
+ * the host name, and finds plain lines wherever its own cluster could have written them.
+ *
+ * The writer avoids printf(), which would be nine tenths of the cost of a save.
  */
 #include "store_int.h"
+
+#include "hearsay/node_line.h"
 
 #include <string.h>
 
 enum {
     /* Ids, words, separators and numbers of one line; strings come on top. */
     LINE_FIXED_MAX = 512,
-    RUN_MAX = sizeof(" 16383-16383"),
+    RANGE_MAX = sizeof(" 16383-16383"),
     OPEN_MAX = sizeof(" [16383->-]") + HS_ID_LEN,
     VARS_MAX = 256,
 };
 
-/* Runs of slots by owner: one walk over the slots instead of one per node. */
-struct runs {
-    uint16_t first[HS_SLOTS], last[HS_SLOTS];
-    uint16_t next[HS_SLOTS]; /* of the same owner; HS_TOPO_NONE ends the list */
-    uint32_t n;
-    uint16_t *head; /* per node */
-};
-
-struct writer {
-    const struct hs_topo *t;
-    struct runs *runs;
-    char *buf;
-    size_t n, cap;
-};
-
-/* Without printf(), which would be nine tenths of the cost of a save. */
-static void put_n(struct writer *w, const char *text, size_t n)
+static void put_text(struct hs_buffer *w, const char *before, const char *text)
 {
-    HS_ASSERT(n < w->cap - w->n);
-    memcpy(w->buf + w->n, text, n);
-    w->n += n;
+    hs_buffer_puts(w, before);
+    hs_buffer_puts(w, text);
 }
 
-static void put(struct writer *w, const char *text)
+static void put_id(struct hs_buffer *w, const char *before, const char *id)
 {
-    put_n(w, text, strlen(text));
+    hs_buffer_puts(w, before);
+    hs_buffer_put(w, id, strnlen(id, HS_ID_LEN));
 }
 
-static void put_text(struct writer *w, const char *before, const char *text)
+static void put_number(struct hs_buffer *w, const char *before, uint64_t number)
 {
-    put(w, before);
-    put(w, text);
+    hs_buffer_puts(w, before);
+    hs_buffer_put_uint(w, number);
 }
 
-static void put_id(struct writer *w, const char *before, const char *id)
+static void put_time(struct hs_buffer *w, int64_t ms)
 {
-    put(w, before);
-    put_n(w, id, strnlen(id, HS_ID_LEN));
-}
-
-static void put_number(struct writer *w, const char *before, uint64_t number)
-{
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + number % 10);
-        number /= 10;
-    } while (number > 0);
-    put(w, before);
-    put_n(w, digits + at, sizeof(digits) - at);
-}
-
-static void put_time(struct writer *w, int64_t ms)
-{
-    put_number(w, ms < 0 ? " -" : " ", ms < 0 ? -(uint64_t)ms : (uint64_t)ms);
-}
-
-/* From the last slot down, so that each list is ascending. */
-static void find_runs(const struct hs_topo *t, struct runs *r)
-{
-    memset(r->head, 0xff, t->nodes_n * sizeof(*r->head));
-    for (uint32_t end = HS_SLOTS; end > 0;) {
-        uint16_t node = t->owner[end - 1];
-        uint32_t start = end - 1;
-        while (start > 0 && t->owner[start - 1] == node)
-            start--;
-        if (node < t->nodes_n) {
-            r->first[r->n] = (uint16_t)start;
-            r->last[r->n] = (uint16_t)(end - 1);
-            r->next[r->n] = r->head[node];
-            r->head[node] = (uint16_t)r->n++;
-        }
-        end = start;
-    }
+    hs_buffer_puts(w, " ");
+    hs_buffer_put_int(w, ms);
 }
 
 static const char *shard_of(const struct hs_topo *t, const struct hs_topo_node *node)
@@ -101,11 +52,12 @@ static const char *shard_of(const struct hs_topo *t, const struct hs_topo_node *
     return node->shard_id[0] == '\0' ? NULL : node->shard_id;
 }
 
-/* Names are other nodes' words: one that a loader would choke on is left out,
- * and the next message from its owner brings it back. */
-static void address(struct writer *w, const struct hs_topo_node *node)
+/* Names come from other nodes. A name that a loader would refuse is left out, and the next message
+ * of its node restores it. */
+static void put_address(struct hs_buffer *w, const struct hs_topo *t,
+                        const struct hs_topo_node *node)
 {
-    const char *shard = shard_of(w->t, node);
+    const char *shard = shard_of(t, node);
     bool name = node->nodename[0] != '\0' && nodesconf_nodename_valid(node->nodename);
     bool ipv4 = node->client_ipv4[0] != '\0' && nodesconf_address_valid(node->client_ipv4);
     bool ipv6 = node->client_ipv6[0] != '\0' && nodesconf_address_valid(node->client_ipv6);
@@ -115,7 +67,7 @@ static void address(struct writer *w, const struct hs_topo_node *node)
     const char *kept = node->kept != NULL ? node->kept : "";
     const char *ip = nodesconf_address_valid(node->ip) ? node->ip : "";
 
-    put(w, ip);
+    hs_buffer_puts(w, ip);
     put_number(w, ":", node->port);
     put_number(w, "@", node->cport);
     if (host || name || ipv4 || ipv6 || node->tls_port != 0 || shard != NULL || zone || ports ||
@@ -137,79 +89,54 @@ static void address(struct writer *w, const struct hs_topo_node *node)
         put_text(w, ",nodename=", node->nodename);
     if (shard != NULL)
         put_id(w, ",shard-id=", shard);
-    put(w, kept);
+    hs_buffer_puts(w, kept);
 }
 
-static void flags(struct writer *w, uint16_t set)
-{
-    static const struct {
-        uint16_t flag;
-        const char *word;
-    } words[] = {
-        {HS_NODE_MYSELF, "myself"},         {HS_NODE_MASTER, "master"}, {HS_NODE_SLAVE, "slave"},
-        {HS_NODE_PFAIL, "fail?"},           {HS_NODE_FAIL, "fail"},     {HS_NODE_NOADDR, "noaddr"},
-        {HS_NODE_NOFAILOVER, "nofailover"},
-    };
-    const char *comma = "";
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if ((set & words[i].flag) != 0) {
-            put_text(w, comma, words[i].word);
-            comma = ",";
-        }
-    }
-    if (comma[0] == '\0')
-        put(w, "noflags");
-}
-
-static void open_items(struct writer *w, const struct hs_topo_open *v, uint32_t n,
-                       const char *arrow)
+static void put_open_slots(struct hs_buffer *w, const struct hs_topo *t,
+                           const struct hs_topo_open *v, uint32_t n, const char *arrow)
 {
     for (uint32_t i = 0; i < n; i++) {
         put_number(w, " [", v[i].slot);
-        put_id(w, arrow, w->t->nodes[v[i].node].id.hex);
-        put(w, "]");
+        put_id(w, arrow, t->nodes[v[i].node].id.hex);
+        hs_buffer_puts(w, "]");
     }
 }
 
-static void node_line(struct writer *w, uint32_t ix)
+static void put_node(struct hs_buffer *w, const struct hs_topo *t, const struct hs_owned_ranges *r,
+                     uint32_t ix)
 {
-    const struct hs_topo *t = w->t;
     const struct hs_topo_node *node = &t->nodes[ix];
-    /* In handshake its id is made up: nobody could use the line. */
+    /* A node in handshake has only a temporary ID. */
     if ((node->flags & HS_NODE_HANDSHAKE) != 0)
         return;
     put_id(w, "", node->id.hex);
-    put(w, " ");
-    address(w, node);
-    put(w, " ");
-    flags(w, node->flags);
+    hs_buffer_puts(w, " ");
+    put_address(w, t, node);
+    hs_buffer_puts(w, " ");
+    hs_node_flags_put(w, node->flags);
     put_id(w, " ", node->master < t->nodes_n ? t->nodes[node->master].id.hex : "-");
     put_time(w, node->ping_sent_ms);
     put_time(w, node->pong_received_ms);
     put_number(w, " ", hs_topo_epoch(t, ix));
-    put(w, hs_topo_is_connected(node) ? " connected" : " disconnected");
-    for (uint16_t r = w->runs->head[ix]; r != HS_TOPO_NONE; r = w->runs->next[r]) {
-        put_number(w, " ", w->runs->first[r]);
-        if (w->runs->first[r] != w->runs->last[r])
-            put_number(w, "-", w->runs->last[r]);
-    }
+    hs_buffer_puts(w, hs_topo_is_connected(node) ? " connected" : " disconnected");
+    hs_owned_ranges_put(w, r, ix);
     if ((node->flags & HS_NODE_MYSELF) != 0) {
-        open_items(w, t->migrating, t->migrating_n, "->-");
-        open_items(w, t->importing, t->importing_n, "-<-");
+        put_open_slots(w, t, t->migrating, t->migrating_n, "->-");
+        put_open_slots(w, t, t->importing, t->importing_n, "-<-");
     }
-    put(w, "\n");
+    hs_buffer_puts(w, "\n");
 }
 
 size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_t last_vote)
 {
-    struct writer w = {.buf = to, .cap = NODESCONF_EPOCHS_MAX};
+    struct hs_buffer w = hs_buffer_fixed(to, NODESCONF_EPOCHS_MAX);
     put_number(&w, "vars currentEpoch ", current);
     put_number(&w, " lastVoteEpoch ", last_vote);
-    to[w.n] = '\0';
+    HS_ASSERT(!w.failed);
     return w.n;
 }
 
-static void put_last_stream(struct writer *w, const struct hs_topo_stream *s)
+static void put_last_stream(struct hs_buffer *w, const struct hs_topo_stream *s)
 {
     if (s->messages_n == 0)
         return;
@@ -219,10 +146,11 @@ static void put_last_stream(struct writer *w, const struct hs_topo_stream *s)
     put_number(w, ",", s->last_ms);
 }
 
-static size_t bound(const struct hs_topo *t, const struct runs *r)
+/* One mapping of this size returns to the kernel after the save, unlike a buffer that has grown. */
+static size_t size_max(const struct hs_topo *t, const struct hs_owned_ranges *r)
 {
     size_t n = VARS_MAX + NODESCONF_TAGS_MAX + (t->kept_vars != NULL ? strlen(t->kept_vars) : 0) +
-               (size_t)r->n * RUN_MAX + ((size_t)t->migrating_n + t->importing_n) * OPEN_MAX;
+               (size_t)r->n * RANGE_MAX + ((size_t)t->migrating_n + t->importing_n) * OPEN_MAX;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *node = &t->nodes[i];
         n += LINE_FIXED_MAX + strlen(node->hostname) + strlen(node->nodename) +
@@ -234,22 +162,22 @@ static size_t bound(const struct hs_topo *t, const struct runs *r)
 
 char *hs_nodesconf_text(const struct hs_topo *t, size_t *n)
 {
-    struct runs *runs = hs_reserve(sizeof(*runs) + t->nodes_n * sizeof(uint16_t));
-    if (runs == NULL)
+    struct hs_owned_ranges ranges;
+    if (!hs_owned_ranges_init(&ranges, t))
         return NULL;
-    runs->head = (uint16_t *)(runs + 1);
-    find_runs(t, runs);
-    struct writer w = {.t = t, .runs = runs, .cap = bound(t, runs)};
-    w.buf = hs_reserve(w.cap);
-    if (w.buf != NULL) {
+    size_t size = size_max(t, &ranges);
+    char *text = hs_reserve(size), epochs[NODESCONF_EPOCHS_MAX], tags[NODESCONF_TAGS_MAX];
+    if (text != NULL) {
+        struct hs_buffer w = hs_buffer_fixed(text, size);
         for (uint32_t i = 0; i < t->nodes_n; i++)
-            node_line(&w, i);
-        w.n += nodesconf_epochs(w.buf + w.n, t->current_epoch, t->last_vote_epoch);
-        w.n += nodesconf_tags_text(w.buf + w.n, t);
+            put_node(&w, t, &ranges, i);
+        hs_buffer_put(&w, epochs, nodesconf_epochs(epochs, t->current_epoch, t->last_vote_epoch));
+        hs_buffer_put(&w, tags, nodesconf_tags_text(tags, t));
         put_last_stream(&w, &t->last_stream);
         put_text(&w, t->kept_vars != NULL ? t->kept_vars : "", "\n");
+        HS_ASSERT(!w.failed);
+        *n = w.n;
     }
-    hs_free(runs);
-    *n = w.n;
-    return w.buf;
+    hs_owned_ranges_fini(&ranges);
+    return text;
 }

@@ -58,7 +58,7 @@ void commands_cluster_links(struct call *c)
     commands_list(c, hs_topo_links(c->view->topo), put_links);
 }
 
-static void put_replicas(struct call *c, uint16_t master, const struct ranges *r)
+static void put_replicas(struct call *c, uint16_t master, const struct hs_owned_ranges *r)
 {
     const struct hs_topo *t = c->view->topo;
     struct hs_buffer line = {0};
@@ -81,7 +81,7 @@ void commands_cluster_replicas(struct call *c)
     const struct hs_topo *t = c->view->topo;
     uint16_t master = commands_arg_node(t, &c->argv[2]);
     char id[64];
-    struct ranges r;
+    struct hs_owned_ranges r;
     if (master == HS_TOPO_NONE) {
         commands_error(c->s, "ERR Unknown node %s", commands_arg_text(&c->argv[2], id, sizeof(id)));
         return;
@@ -90,12 +90,12 @@ void commands_cluster_replicas(struct call *c)
         commands_error(c->s, "ERR The specified node is not a master");
         return;
     }
-    if (!commands_ranges_init(&r, t)) {
+    if (!hs_owned_ranges_init(&r, t)) {
         out_of_memory(c);
         return;
     }
     put_replicas(c, master, &r);
-    commands_ranges_fini(&r);
+    hs_owned_ranges_fini(&r);
 }
 
 void commands_cluster_myid(struct call *c)

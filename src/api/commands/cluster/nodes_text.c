@@ -9,25 +9,6 @@
  */
 static const char watcher_flags[] = "myself,slave,disconnected,nofailover";
 
-static void put_flags(struct hs_buffer *out, uint16_t flags)
-{
-    static const struct {
-        uint16_t bit;
-        const char *name;
-    } names[] = {
-        {HS_NODE_MYSELF, "myself"}, {HS_NODE_MASTER, "master"},
-        {HS_NODE_SLAVE, "slave"},   {HS_NODE_PFAIL, "fail?"},
-        {HS_NODE_FAIL, "fail"},     {HS_NODE_HANDSHAKE, "handshake"},
-        {HS_NODE_NOADDR, "noaddr"}, {HS_NODE_NOFAILOVER, "nofailover"},
-    };
-    size_t before = out->n;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-        if ((flags & names[i].bit) != 0)
-            hs_buffer_printf(out, "%s%s", out->n > before ? "," : "", names[i].name);
-    if (out->n == before)
-        hs_buffer_printf(out, "noflags");
-}
-
 /* Slots on the move at the local node, both kinds merged by slot. */
 static void put_open(struct hs_buffer *out, const struct hs_topo *t)
 {
@@ -44,7 +25,7 @@ static void put_open(struct hs_buffer *out, const struct hs_topo *t)
 }
 
 void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_t node,
-                         const struct ranges *r, struct reader to)
+                         const struct hs_owned_ranges *r, struct reader to)
 {
     const struct hs_topo_node *n = &t->nodes[node];
     bool myself = (n->flags & HS_NODE_MYSELF) != 0;
@@ -56,7 +37,7 @@ void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_
     if (myself && to.from_watcher && n->slots_n == 0)
         hs_buffer_printf(out, "%s", watcher_flags);
     else
-        put_flags(out, n->flags);
+        hs_node_flags_put(out, n->flags);
     if (n->master != HS_TOPO_NONE)
         hs_buffer_printf(out, " %.*s", HS_ID_LEN, t->nodes[n->master].id.hex);
     else
@@ -64,25 +45,21 @@ void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_
     hs_buffer_printf(out, " %" PRId64 " %" PRId64 " %" PRIu64 " %s", n->ping_sent_ms,
                      n->pong_received_ms, hs_topo_epoch(t, node),
                      hs_topo_is_connected(n) ? "connected" : "disconnected");
-    for (int32_t i = r->head[node]; i >= 0; i = r->v[i].next)
-        if (r->v[i].first == r->v[i].last)
-            hs_buffer_printf(out, " %u", r->v[i].first);
-        else
-            hs_buffer_printf(out, " %u-%u", r->v[i].first, r->v[i].last);
+    hs_owned_ranges_put(out, r, node);
     if (myself)
         put_open(out, t);
 }
 
 bool commands_nodes_text(struct hs_buffer *out, const struct hs_topo *t, struct reader to)
 {
-    struct ranges r;
-    if (!commands_ranges_init(&r, t))
+    struct hs_owned_ranges r;
+    if (!hs_owned_ranges_init(&r, t))
         return false;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         commands_nodes_line(out, t, i, &r, to);
         hs_buffer_put(out, "\n", 1);
     }
-    commands_ranges_fini(&r);
+    hs_owned_ranges_fini(&r);
     return !out->failed;
 }
 

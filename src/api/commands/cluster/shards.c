@@ -98,18 +98,18 @@ static uint32_t root(const struct hs_topo *t, uint32_t node)
 /* The slots of whoever of the shard has some: a failed master may stand before the
  * one that took its place. */
 static void put_slots(struct hs_resp_sink *out, const struct member *m, uint32_t members_n,
-                      const struct ranges *r)
+                      const struct hs_owned_ranges *r)
 {
     size_t n = 0;
     for (uint32_t k = 0; k < members_n; k++)
-        for (int32_t i = r->head[m[k].ix]; i >= 0; i = r->v[i].next)
+        for (const struct hs_owned_range *s = r->of_node[m[k].ix]; s != NULL; s = s->next)
             n += 2;
     hs_resp_bulk_str(out, "slots");
     hs_resp_array(out, n);
     for (uint32_t k = 0; k < members_n; k++)
-        for (int32_t i = r->head[m[k].ix]; i >= 0; i = r->v[i].next) {
-            hs_resp_int(out, r->v[i].first);
-            hs_resp_int(out, r->v[i].last);
+        for (const struct hs_owned_range *s = r->of_node[m[k].ix]; s != NULL; s = s->next) {
+            hs_resp_int(out, s->first);
+            hs_resp_int(out, s->last);
         }
 }
 
@@ -143,9 +143,9 @@ static uint32_t collect(struct member *m, const struct hs_topo *t, uint32_t *sha
 
 bool commands_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to)
 {
-    struct ranges ranges;
+    struct hs_owned_ranges ranges;
     struct member *m = hs_alloc((t->nodes_n + 1) * sizeof(*m));
-    if (m == NULL || !commands_ranges_init(&ranges, t)) {
+    if (m == NULL || !hs_owned_ranges_init(&ranges, t)) {
         hs_free(m);
         return false;
     }
@@ -163,7 +163,7 @@ bool commands_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, st
         for (; i < end; i++)
             put_node(out, t, m[i].node, to);
     }
-    commands_ranges_fini(&ranges);
+    hs_owned_ranges_fini(&ranges);
     hs_free(m);
     return true;
 }

@@ -143,12 +143,12 @@ static void put_range(struct hs_resp_sink *out, const struct hs_topo *t,
  * owner are: a client would dial port 0. */
 bool commands_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to)
 {
-    struct ranges ranges;
+    struct hs_owned_ranges ranges;
     struct replicas replicas;
-    if (!commands_ranges_init(&ranges, t))
+    if (!hs_owned_ranges_init(&ranges, t))
         return false;
     if (!replicas_init(&replicas, t, to)) {
-        commands_ranges_fini(&ranges);
+        hs_owned_ranges_fini(&ranges);
         return false;
     }
     uint32_t n = 0;
@@ -159,6 +159,6 @@ bool commands_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, str
         if (commands_topo_is_reachable(&t->nodes[ranges.v[i].node], to))
             put_range(out, t, &replicas, ranges.v[i].first, ranges.v[i].last, ranges.v[i].node, to);
     hs_free(replicas.v);
-    commands_ranges_fini(&ranges);
+    hs_owned_ranges_fini(&ranges);
     return true;
 }

@@ -11,19 +11,19 @@ enum { NODE_FIELDS = 18, STATUS_PAIRS = 20 + REPORT_PAIRS };
 struct report {
     const struct hs_topo *topo; /* the cluster that is described */
     const struct hs_status_report *health;
-    struct ranges ranges;
+    struct hs_owned_ranges ranges;
     bool only_myself;
 };
 
-static void put_slots(struct hs_resp_sink *out, const struct ranges *r, uint32_t node)
+static void put_slots(struct hs_resp_sink *out, const struct hs_owned_ranges *r, uint32_t node)
 {
     size_t n = 0;
-    for (int32_t i = r->head[node]; i >= 0; i = r->v[i].next)
+    for (const struct hs_owned_range *s = r->of_node[node]; s != NULL; s = s->next)
         n += 2;
     hs_resp_array(out, n);
-    for (int32_t i = r->head[node]; i >= 0; i = r->v[i].next) {
-        hs_resp_int(out, r->v[i].first);
-        hs_resp_int(out, r->v[i].last);
+    for (const struct hs_owned_range *s = r->of_node[node]; s != NULL; s = s->next) {
+        hs_resp_int(out, s->first);
+        hs_resp_int(out, s->last);
     }
 }
 
@@ -150,10 +150,10 @@ static const char *put_reply(const struct listing *l)
     struct report r = {.topo = only_myself ? l->view->topo : h->facts.topo,
                        .health = h,
                        .only_myself = only_myself};
-    bool has_memory = commands_ranges_init(&r.ranges, r.topo);
+    bool has_memory = hs_owned_ranges_init(&r.ranges, r.topo);
     if (has_memory) {
         put_status(l, &r);
-        commands_ranges_fini(&r.ranges);
+        hs_owned_ranges_fini(&r.ranges);
     }
     hs_status_end(h);
     return has_memory ? NULL : HS_RENDER_NO_MEMORY;
