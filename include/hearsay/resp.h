@@ -79,12 +79,6 @@ void hs_resp_trim(struct hs_resp_parser *p);
 /* Formats "Protocol error: ..." as Redis does. */
 size_t hs_resp_err_text(const struct hs_resp_parser *p, enum hs_resp_err e, char *buf, size_t n);
 
-/* For the n bytes of a text file, these return the length of the byte-order mark, whether the text
- * is UTF-16, and the length of the first line including its CR, LF or CRLF. */
-size_t hs_resp_text_mark(const char *text, size_t n);
-bool hs_resp_text_is_utf16(const char *text, size_t n);
-size_t hs_resp_text_line(const char *text, size_t n);
-
 /* Splits a string in place into NUL-terminated arguments, with the quoting rules of redis.conf.
  * Returns the number of arguments, or -1 for unbalanced quotes or more than `max` arguments. */
 int hs_resp_split(char *line, struct hs_arg *args, int max);

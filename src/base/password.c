@@ -1,5 +1,6 @@
 /* password.c - reads passwords from files, and keeps them out of messages. */
 #include "hearsay/base.h"
+#include "hearsay/text_file.h"
 
 #include <errno.h>
 #include <string.h>
@@ -89,10 +90,6 @@ const char *hs_redact(const char *text, char *out, size_t size)
 
 const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN])
 {
-    if (n >= 3 && memcmp(s, "\xef\xbb\xbf", 3) == 0) {
-        s += 3;
-        n -= 3;
-    }
     /* Blank lines at the end are dropped. Spaces in the password's own line belong to it. */
     for (size_t i = n; i > 0 && memchr(BLANKS, s[i - 1], strlen(BLANKS)) != NULL; i--)
         if (s[i - 1] == '\n' || s[i - 1] == '\r')
@@ -100,7 +97,7 @@ const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]
     if (n == 0)
         return "the file is empty";
     if (memchr(s, '\0', n) != NULL)
-        return "the file has a NUL byte: save it as UTF-8, not UTF-16";
+        return "the file has a NUL byte, but must be a text file";
     if (memchr(s, '\n', n) != NULL || memchr(s, '\r', n) != NULL)
         return "the file has several lines, but must hold only the password";
     if (n >= HS_PASSWORD_LEN)
@@ -112,12 +109,11 @@ const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]
 
 const char *hs_password_read(const char *path, char out[HS_PASSWORD_LEN])
 {
-    char content[2 * HS_PASSWORD_LEN]; /* more than any valid file, so that a longer one fails */
-    FILE *f = fopen(path, "re");
-    if (f == NULL)
-        return strerror(errno);
-    size_t n = fread(content, 1, sizeof(content), f);
-    const char *why = ferror(f) ? strerror(errno) : hs_password_parse(content, n, out);
-    fclose(f);
+    struct hs_buffer text = {0};
+    /* The beginning of a larger file is enough to name its fault, also in UTF-16. */
+    int err = hs_text_file_read(path, (size_t)4 * HS_PASSWORD_LEN, &text);
+    const char *why =
+        err == 0 || err == -EFBIG ? hs_password_parse(text.p, text.n, out) : strerror(-err);
+    hs_buffer_free(&text);
     return why;
 }

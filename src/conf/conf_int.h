@@ -5,6 +5,7 @@
 #include "hearsay/buffer.h"
 #include "hearsay/conf.h"
 #include "hearsay/resp.h"
+#include "hearsay/text_file.h"
 
 #include <stdio.h>
 
@@ -107,8 +108,6 @@ enum {
     CONF_VALUE_MAX = 4096     /* bytes of a value, its words joined */
 };
 
-/* All of a file, from hs_alloc(); NULL with *err. */
-char *conf_text_read(FILE *f, size_t *n, int *err);
 /* Where the line's comment begins, or its end. Makes plain blanks of others. */
 char *conf_line_comment(char *line);
 /* Lists a file in the result. Returns its number, or 0 if the list is full. */

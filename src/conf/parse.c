@@ -7,9 +7,11 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 enum {
     LINE_MAX_N = 16384,    /* bytes of a line; a longer one is refused */
@@ -277,7 +279,7 @@ static bool is_known(const char *name)
            strcasecmp(name, "user") == 0 || strcasecmp(name, "include") == 0;
 }
 
-/* n bytes, its end included. */
+/* The n bytes include the line end. */
 static bool file_line(struct conf_loader *l, const char *text, size_t n)
 {
     struct hs_arg args[CONF_WORDS_MAX];
@@ -291,7 +293,7 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
     if (conf_is_login_mark(line))
         l->r->login_mark = (struct hs_conf_place){l->file, l->line, true};
     snprintf(name, sizeof(name), "%s", line + strspn(line, " \t"));
-    name[strcspn(name, " \t\r\n")] = '\0'; /* what is behind it may be a password */
+    name[strcspn(name, " \t\r\n")] = '\0'; /* the rest may be a password */
     int args_n = conf_line_split(line, args);
     if (args_n < 0)
         return conf_refuse_line(l, is_known(name) ? name : "...", text, n);
@@ -300,13 +302,10 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
 
 bool conf_load_text(struct conf_loader *l, const char *text, size_t n)
 {
-    size_t at = hs_resp_text_mark(text, n);
     l->line = 1;
     l->is_rewritten = memmem(text, n, CONF_REWRITE_MARK, strlen(CONF_REWRITE_MARK)) != NULL;
-    if (hs_resp_text_is_utf16(text, n))
-        return conf_refuse(l, "this is UTF-16 text: save it as UTF-8");
-    for (; at < n; l->line++) {
-        size_t len = hs_resp_text_line(text + at, n - at);
+    for (size_t at = 0; at < n; l->line++) {
+        size_t len = hs_text_line_len(text + at, n - at);
         if (!file_line(l, text + at, len))
             return false;
         at += len;
@@ -322,8 +321,8 @@ bool conf_load_file(struct conf_loader *l, const char *path)
     inner.line = 0;
     inner.depth++;
     bool standard = strcmp(path, "-") == 0 && l->depth == 0;
-    FILE *f = standard ? stdin : fopen(path, "re");
-    if (f == NULL) {
+    int fd = standard ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
         return l->depth == 0 ? conf_refuse(&inner, "cannot open it: %s%s", strerror(errno),
                                            strpbrk(path, "./") == NULL ? TAKEN_FOR_FILE : "")
                              : conf_refuse(l, "cannot open '%.300s': %s", path, strerror(errno));
@@ -331,15 +330,18 @@ bool conf_load_file(struct conf_loader *l, const char *path)
     if (standard)
         inner.place = "standard input";
     inner.file = conf_add_file(l->r, inner.place);
-    size_t n = 0;
-    int err = 0;
-    char *text = conf_text_read(f, &n, &err);
+    struct hs_buffer bytes = {0}, text = {0};
+    int err = hs_text_read_bytes(fd, CONF_FILE_MAX, &bytes);
     if (!standard)
-        fclose(f);
-    if (text == NULL)
-        return conf_refuse(&inner, "cannot read it: %s", strerror(err));
-    bool ok = conf_is_acl_file(&inner, text, n) ? conf_load_acl_text(&inner, text, n)
-                                                : conf_load_text(&inner, text, n);
-    hs_free(text);
+        close(fd);
+    if (err == 0)
+        hs_text_decode(bytes.p, bytes.n, &text);
+    hs_buffer_free(&bytes);
+    bool ok = err != 0 || text.failed
+                  ? conf_refuse(&inner, "cannot read it: %s", strerror(err != 0 ? -err : ENOMEM))
+              : conf_is_acl_file(&inner, text.p, text.n)
+                  ? conf_load_acl_text(&inner, text.p, text.n)
+                  : conf_load_text(&inner, text.p, text.n);
+    hs_buffer_free(&text);
     return ok;
 }

@@ -14,9 +14,6 @@
 
 enum {
     LINE_N = 16384, /* no line of a file that started us is longer */
-    QUOTED_N = 4 * CONF_VALUE_MAX + 3,
-    NAME_N = 64,
-    USERS_N = 5 * HS_USERS_LEN, /* quoted, and each behind "user" */
 };
 
 static const char mark[] = CONF_REWRITE_MARK;
@@ -29,29 +26,27 @@ struct rewrite {
     bool seen[HS_CONF_ROWS_MAX];
     char written_tags[HS_TAGS_SIZE];
     bool marked;
-    char *out, *why;
-    size_t n, max, why_n;
+    struct hs_buffer out;
+    char *why;
+    size_t why_n;
 };
 
 static void put(struct rewrite *w, const char *p, size_t n)
 {
-    HS_ASSERT(n <= w->max - w->n);
-    memcpy(w->out + w->n, p, n);
-    w->n += n;
+    hs_buffer_put(&w->out, p, n);
 }
 
 /* As hs_resp_split() reads it back. */
 static void put_quoted(struct rewrite *w, const char *value, size_t n)
 {
-    char byte[8];
     put(w, "\"", 1);
     for (const char *p = value; p < value + n; p++)
         if (*p == '"' || *p == '\\')
-            put(w, byte, (size_t)snprintf(byte, sizeof(byte), "\\%c", *p));
+            hs_buffer_printf(&w->out, "\\%c", *p);
         else if (isprint((unsigned char)*p))
             put(w, p, 1);
         else
-            put(w, byte, (size_t)snprintf(byte, sizeof(byte), "\\x%02x", (unsigned char)*p));
+            hs_buffer_printf(&w->out, "\\x%02x", (unsigned char)*p);
     put(w, "\"", 1);
 }
 
@@ -194,7 +189,7 @@ static void take_line(struct rewrite *w, const char *line, size_t n)
 /* Before what the file did not have. */
 static void put_mark(struct rewrite *w)
 {
-    if (w->n > 0 && w->out[w->n - 1] != '\n')
+    if (w->out.n > 0 && w->out.p[w->out.n - 1] != '\n')
         put(w, "\n", 1);
     if (!w->marked) {
         put(w, "\n", 1);
@@ -305,7 +300,8 @@ static bool read_back(struct rewrite *w)
         l.from = w->now.started_in;
     memset(&w->loaded, 0, sizeof(w->loaded));
     reset_other(w);
-    if (!conf_load_text(&l, w->out, w->n))
+    size_t mark_n = hs_text_mark_len(w->out.p, w->out.n);
+    if (w->out.failed || !conf_load_text(&l, w->out.p + mark_n, w->out.n - mark_n))
         return false;
     struct hs_conf *c = &w->other;
     char written[sizeof(c->aclfile)];
@@ -351,30 +347,28 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
 {
     HS_ASSERT(conf_table_n <= HS_CONF_ROWS_MAX);
     struct rewrite *w = hs_alloc(sizeof(*w));
-    /* Each row in its place and at the end. */
-    size_t max = 2 * n + (2 * conf_table_n + 1) * (size_t)(NAME_N + QUOTED_N) + 3 * (size_t)USERS_N;
-    char *out = hs_alloc(max);
-    if (w == NULL || out == NULL) {
-        hs_free(w);
-        hs_free(out);
+    if (w == NULL) {
         snprintf(why, why_n, "out of memory");
         return NULL;
     }
-    *w =
-        (struct rewrite){.now = *c, .left = *c, .out = out, .max = max, .why = why, .why_n = why_n};
+    struct hs_buffer old = {0};
+    hs_text_decode(text, n, &old);
+    *w = (struct rewrite){.now = *c, .left = *c, .why = why, .why_n = why_n};
     restore_asked(&w->now);
     reset_other(w);
-    size_t at = hs_resp_text_mark(text, n);
-    put(w, text, at);
-    while (at < n) {
-        size_t len = hs_resp_text_line(text + at, n - at);
-        take_line(w, text + at, len);
-        at += len;
+    put(w, text, hs_text_mark_len(text, n));
+    for (size_t at = 0, len; at < old.n; at += len) {
+        len = hs_text_line_len(old.p + at, old.n - at);
+        take_line(w, old.p + at, len);
     }
-    bool ok = append_rest(w);
-    *out_n = w->n;
-    hs_free(w);
+    bool ok = append_rest(w) && !old.failed && !w->out.failed;
+    if (old.failed || w->out.failed)
+        snprintf(why, why_n, "out of memory");
     if (!ok)
-        hs_free(out);
-    return ok ? out : NULL;
+        hs_buffer_free(&w->out);
+    char *out = w->out.p;
+    *out_n = w->out.n;
+    hs_buffer_free(&old);
+    hs_free(w);
+    return out;
 }

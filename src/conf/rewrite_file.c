@@ -1,15 +1,16 @@
-/* rewrite_file.c - CONFIG REWRITE's file: the new one is complete on disk before it takes the
- * old one's name. */
+/* rewrite_file.c - reads the file for CONFIG REWRITE, and replaces that file atomically. */
 #include "conf_int.h"
 
 #include "hearsay/file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 static int say(char *why, size_t why_n, const char *what, const char *path)
 {
@@ -17,26 +18,18 @@ static int say(char *why, size_t why_n, const char *what, const char *path)
     return -1;
 }
 
-static char *read_all(const char *path, size_t *n, mode_t *mode)
+/* Returns 0 or a negative errno. */
+static int read_old(const char *path, struct hs_buffer *bytes, struct stat *st)
 {
-    struct stat st;
-    int err = 0;
-    char *text = NULL;
-    FILE *f = fopen(path, "re");
-    if (f == NULL)
-        return NULL;
-    if (fstat(fileno(f), &st) == 0) {
-        *mode = st.st_mode & 0777;
-        text = conf_text_read(f, n, &err);
-    } else {
-        err = errno;
-    }
-    fclose(f);
-    errno = err;
-    return text;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    int err = fstat(fd, st) == 0 ? hs_text_read_bytes(fd, CONF_FILE_MAX, bytes) : -errno;
+    close(fd);
+    return err;
 }
 
-/* A link stays one: what it leads to is replaced. */
+/* A symbolic link stays, and its target is replaced. */
 static int replace(const char *name, const char *p, size_t n, mode_t mode, char *why, size_t why_n)
 {
     char path[PATH_MAX];
@@ -48,14 +41,16 @@ static int replace(const char *name, const char *p, size_t n, mode_t mode, char 
 
 int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t why_n)
 {
-    mode_t mode = 0;
-    size_t text_n = 0, n = 0;
-    char *text = read_all(path, &text_n, &mode);
-    if (text == NULL)
+    struct hs_buffer old = {0};
+    struct stat st = {0};
+    size_t n = 0;
+    int err = read_old(path, &old, &st);
+    char *out = err == 0 ? hs_conf_rewrite_text(c, old.p, old.n, &n, why, why_n) : NULL;
+    hs_buffer_free(&old);
+    errno = -err;
+    if (err != 0)
         return say(why, why_n, "cannot read", path);
-    char *out = hs_conf_rewrite_text(c, text, text_n, &n, why, why_n);
-    int rc = out != NULL ? replace(path, out, n, mode, why, why_n) : -1;
+    int rc = out != NULL ? replace(path, out, n, st.st_mode & 0777, why, why_n) : -1;
     hs_free(out);
-    hs_free(text);
     return rc;
 }

@@ -1,42 +1,11 @@
-/* text.c - a configuration file's bytes, lines and words, however it was saved.
+/* text.c - the comment and the words of a line in a configuration file.
  *
- * Editors leave a byte-order mark, end lines with CR, LF or both, and paste blanks that
- * are no ASCII. None of that changes what a line says. Who reads a file to start and who
- * rewrites it go through here, so that both see the same lines. */
+ * The loader and CONFIG REWRITE both use these functions, so that they read each line alike. */
 #include "conf_int.h"
 
-#include <errno.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
-
-enum { FIRST_READ = 1 << 16 };
-
-char *conf_text_read(FILE *f, size_t *n, int *err)
-{
-    size_t size = FIRST_READ;
-    char *text = hs_alloc(size);
-    *n = 0;
-    while (text != NULL) {
-        *n += fread(text + *n, 1, size - *n, f);
-        if (*n < size)
-            break;
-        /* A file of that size is somebody's log, or has no end. */
-        char *more = size < CONF_FILE_MAX ? hs_alloc(2 * size) : NULL;
-        if (more != NULL)
-            memcpy(more, text, size);
-        else
-            errno = size < CONF_FILE_MAX ? ENOMEM : EFBIG;
-        hs_free(text);
-        text = more;
-        size *= 2;
-    }
-    *err = text == NULL || ferror(f) ? errno : 0;
-    if (*err == 0)
-        return text;
-    hs_free(text);
-    return NULL;
-}
 
 bool conf_is_user_line(const char *line)
 {
@@ -49,9 +18,9 @@ bool conf_is_login_mark(const char *line)
     return strncmp(line, CONF_LOGIN_MARK, strlen(CONF_LOGIN_MARK)) == 0;
 }
 
-/* Blanks that are no ASCII come with text copied from a page. A word that begins with '#'
- * behind a name and a value ends the line: no second value begins so, a password may. Of a
- * user '#' alone does: with more behind it, it is a password's hash. */
+/* Replaces no-break spaces, which come with text copied from a web page. A word that begins with
+ * '#' starts a comment, unless it is the first value, which may be a password. In a `user` line,
+ * only a lone '#' does, because "#HASH" is a rule. */
 char *conf_line_comment(char *line)
 {
     bool is_user = conf_is_user_line(line);

@@ -101,8 +101,8 @@ static bool each_line(struct conf_loader *l, const char *text, size_t n, take_li
         return conf_refuse(l, "a NUL byte: save the file as UTF-8 text");
     struct acl_line *line = hs_alloc(sizeof(*line));
     bool ok = line != NULL || conf_refuse(l, "out of memory");
-    for (size_t at = hs_resp_text_mark(text, n), len; ok && at < n; at += len) {
-        len = hs_resp_text_line(text + at, n - at);
+    for (size_t at = 0, len; ok && at < n; at += len) {
+        len = hs_text_line_len(text + at, n - at);
         l->line++;
         if (!split(line, text + at, len))
             ok = conf_refuse(l, "a line of more than %zu bytes or %d words", sizeof(line->text) - 1,
@@ -166,21 +166,18 @@ bool conf_load_aclfile(const struct conf_loader *l, const char *dir)
     struct conf_loader inner = {.c = l->c, .r = l->r, .place = full};
     for (const char *p = l->c->users; *p != '\0'; p++)
         inner.fixed_users_n += *p == '\n';
-    size_t n = 0;
-    FILE *f = fopen(path, "re");
-    int err = errno;
-    char *text = f != NULL ? conf_text_read(f, &n, &err) : NULL;
-    if (f != NULL)
-        fclose(f);
-    if (text == NULL) {
+    struct hs_buffer text = {0};
+    int err = hs_text_file_read(path, CONF_FILE_MAX, &text);
+    if (err != 0) {
+        hs_buffer_free(&text);
         snprintf(why, sizeof(why),
                  "cannot read the aclfile '%.400s': %s. Give its full path and let this user read "
                  "it, or set 'aclfile \"\"' after this line to run without its users",
-                 full, strerror(err));
+                 full, strerror(-err));
         return hs_conf_refuse(l->r, &l->r->places[hs_conf_find("aclfile", strlen("aclfile"))], why);
     }
     inner.file = conf_add_file(l->r, full);
-    bool ok = conf_load_acl_text(&inner, text, n);
-    hs_free(text);
+    bool ok = conf_load_acl_text(&inner, text.p, text.n);
+    hs_buffer_free(&text);
     return ok;
 }

@@ -5,7 +5,7 @@
  */
 #include "tls_int.h"
 
-#include "hearsay/resp.h"
+#include "hearsay/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -72,13 +72,13 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-/* NULL, or what is wrong with the line. Concatenated files have byte-order marks in any line. */
+/* NULL, or what is wrong with the line. */
 static const char *read_line(const char *line, size_t n, struct tls_key_set *set)
 {
     _Static_assert(HS_KEYS_MAX == 8, "an error names the limit");
     const char *comment = memchr(line, '#', n), *end = comment != NULL ? comment : line + n;
     struct tls_key key;
-    for (line += hs_resp_text_mark(line, n); line < end && is_blank(*line);)
+    while (line < end && is_blank(*line))
         line++;
     while (end > line && is_blank(end[-1]))
         end--;
@@ -97,29 +97,28 @@ static const char *read_line(const char *line, size_t n, struct tls_key_set *set
 
 /* NULL, or why the file cannot be used. A pipe could block the reload, and could be read only once.
  */
-static const char *read_file(const char *path, char text[FILE_MAX], size_t *n)
+static const char *read_file(const char *path, struct hs_buffer *bytes)
 {
     struct stat st;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return strerror(errno);
     bool is_file = fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
-    ssize_t got = is_file ? read(fd, text, FILE_MAX) : 0;
-    int err = errno;
+    int err = is_file ? hs_text_read_bytes(fd, FILE_MAX - 1, bytes) : 0;
     close(fd);
-    if (!is_file || got < 0)
-        return is_file ? strerror(err) : "this is not a regular file";
-    *n = (size_t)got;
-    return got == FILE_MAX ? "the file has 16 KiB or more, so it is no key file" : NULL;
+    if (err == -EFBIG)
+        return "the file has 16 KiB or more, so it is no key file";
+    return !is_file ? "this is not a regular file" : err != 0 ? strerror(-err) : NULL;
 }
 
-/* PowerShell's '>' writes UTF-16. Keys are ASCII, so other characters need no decoding. */
-static size_t narrow(char *text, size_t n)
+/* Keys are ASCII. Other characters are comments, the byte-order marks of concatenated files, or
+ * invisible leftovers of a copy. Returns the new length. */
+static size_t keep_ascii(char *text, size_t n)
 {
-    size_t low = (uint8_t)text[0] == 0xfe || text[0] == '\0', kept_n = 0;
-    for (size_t i = 0; i + 1 < n; i += 2)
-        if (text[i + 1 - low] == '\0')
-            text[kept_n++] = text[i + low];
+    size_t kept_n = 0;
+    for (size_t i = 0; i < n; i++)
+        if ((uint8_t)text[i] < 0x80)
+            text[kept_n++] = text[i];
     return kept_n;
 }
 
@@ -134,14 +133,17 @@ static bool may_be_foreign_key(const char *path)
 
 bool tls_key_file_read(const char *path, struct tls_key_set *out, char *why, size_t why_n)
 {
-    char text[FILE_MAX] = "", full_path[2 * HS_PATH_MAX];
-    size_t n = 0;
+    char raw[FILE_MAX + 1], text[2 * FILE_MAX], full_path[2 * HS_PATH_MAX];
+    struct hs_buffer bytes = hs_buffer_fixed(raw, sizeof(raw));
+    struct hs_buffer decoded = hs_buffer_fixed(text, sizeof(text));
     uint32_t line = 0;
-    const char *wrong = read_file(path, text, &n);
-    n = hs_resp_text_is_utf16(text, n) ? narrow(text, n) : n;
+    const char *wrong = read_file(path, &bytes);
+    hs_text_decode(raw, bytes.n, &decoded);
+    OPENSSL_cleanse(raw, sizeof(raw));
+    size_t n = keep_ascii(text, decoded.n);
     out->n = 0;
     for (size_t at = 0, len; wrong == NULL && at < n; at += len, line++) {
-        len = hs_resp_text_line(text + at, n - at);
+        len = hs_text_line_len(text + at, n - at);
         wrong = read_line(text + at, len, out);
     }
     OPENSSL_cleanse(text, sizeof(text));

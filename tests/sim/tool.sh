@@ -70,8 +70,8 @@ refused 'expected a number, 0 to 100' --replicas-per-master 300
 # A story says the same however an editor saved it.
 printf '\357\273\277# a remark\rnodes 7\rat 1s dance\r' >"$work/story"
 refused '"dance" is not a known' --scenario "$work/story"
-printf '\377\376n\000o\000' >"$work/story"
-refused 'this is UTF-16 text: save it as UTF-8' --scenario "$work/story"
+printf 'nodes 7\r\nat 1s dance\r\n' | iconv -t UTF-16 >"$work/story"
+refused '"dance" is not a known' --scenario "$work/story"
 
 printf 'nodes 7\nat 1s kill 0\000\nat 2s expect failed 1\n' >"$work/story"
 refused 'story: line 2 contains a NUL byte' --scenario "$work/story"

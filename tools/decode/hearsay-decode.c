@@ -6,6 +6,7 @@
 #include "hearsay-decode.h"
 
 #include "hearsay/base.h"
+#include "hearsay/text_file.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -115,11 +116,11 @@ static bool decode_input(struct decode *run, struct decode_input *in, enum forma
     }
     /* No frame and no capture begins with a byte-order mark; hex text that was edited may. */
     bool text = format == FORMAT_AUTO || format == FORMAT_HEX;
-    if (text && hs_resp_text_is_utf16((const char *)p, n > 2 ? 2 : n)) {
+    if (text && hs_text_is_utf16((const char *)p, n > 2 ? 2 : n)) {
         fprintf(stderr, "hearsay-decode: %s: this is UTF-16 text: save it as UTF-8\n", in->name);
         return false;
     }
-    in->at += text ? hs_resp_text_mark((const char *)p, n) : 0;
+    in->at += text ? hs_text_mark_len((const char *)p, n) : 0;
     if (format == FORMAT_AUTO)
         format = guess(in);
     if (format == FORMAT_PCAP)

@@ -2,6 +2,8 @@
  */
 #include "hearsay-sim.h"
 
+#include "hearsay/text_file.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
@@ -60,27 +62,17 @@ static bool has_statement(const char *text)
     return *text != '\0';
 }
 
-/* NULL, or what is wrong. However it was saved, its lines end with a newline then. */
+/* Returns NULL, or what is wrong. All line ends become newlines. */
 static const char *read_story(const char *path, char *out, size_t n)
 {
-    FILE *f = fopen(path, "r");
+    struct hs_buffer text = hs_buffer_fixed(out, n);
+    int err = hs_text_file_read(path, n - 2, &text);
 
-    if (f == NULL)
-        return strerror(errno);
-    size_t len = fread(out, 1, n - 1, f), mark = hs_resp_text_mark(out, len);
-    int err = ferror(f) ? errno : 0;
-    fclose(f);
     if (err != 0)
-        return strerror(err);
-    if (len == n - 1)
-        return "the file exceeds 64 KiB";
-    if (hs_resp_text_is_utf16(out, len))
-        return "this is UTF-16 text: save it as UTF-8";
-    const char *nul = memchr(out, '\0', len);
+        return err == -EFBIG || text.failed ? "the file exceeds 64 KiB" : strerror(-err);
+    const char *nul = memchr(out, '\0', text.n);
     if (nul != NULL)
         return nul_error(out, nul);
-    memmove(out, out + mark, len - mark);
-    out[len - mark] = '\0';
     for (char *p = out; *p != '\0'; p++)
         if (*p == '\r')
             *p = '\n';

@@ -1,29 +1,26 @@
-/* https.c - certificate and key as the HTTP library takes them: as text. */
+/* https.c - reads the certificate and the key, which libmicrohttpd takes as text. */
 #include "server.h"
+
+#include "hearsay/text_file.h"
 
 #include <errno.h>
 #include <string.h>
 
 enum { FILE_MAX = 1024 * 1024 }; /* a chain is some kilobytes */
 
-/* NULL, and a line in the log. */
+/* Logs an error, and then returns NULL. */
 static char *read_file(const char *path, const char *directive)
 {
-    errno = 0;
-    FILE *f = path[0] == '\0' ? NULL : fopen(path, "re");
-    char *text = f == NULL ? NULL : hs_alloc(FILE_MAX + 1);
-    size_t n = text == NULL ? 0 : fread(text, 1, FILE_MAX + 1, f);
+    struct hs_buffer text = {0};
+    int err = hs_text_file_read(path, FILE_MAX, &text);
+    if (err == 0 && text.n > 0)
+        return text.p;
     const char *why = path[0] == '\0' ? "metrics-tls needs it"
-                      : n == 0        ? (errno != 0 ? strerror(errno) : "it is empty")
-                      : n > FILE_MAX  ? "it is larger than 1 MiB"
-                                      : NULL;
-    if (why != NULL)
-        hs_log(HS_LOG_WARNING, "No TLS for the metrics port: %s '%s': %s.", directive, path, why);
-    if (f != NULL)
-        fclose(f);
-    if (why == NULL)
-        return text;
-    hs_free(text);
+                      : err == -EFBIG ? "it is larger than 1 MiB"
+                      : err != 0      ? strerror(-err)
+                                      : "it is empty";
+    hs_log(HS_LOG_WARNING, "No TLS for the metrics port: %s '%s': %s.", directive, path, why);
+    hs_buffer_free(&text);
     return NULL;
 }
 

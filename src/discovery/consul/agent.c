@@ -1,6 +1,8 @@
 /* agent.c - the writes below /v1/agent/. Each becomes one change of checks.h, or a drain. */
 #include "reader.h"
 
+#include "hearsay/text_file.h"
+
 struct write {
     struct hs_consul *server;
     struct request *request;
@@ -178,7 +180,7 @@ static json_t *read_body(const struct request *q, struct refusal *r)
 {
     json_error_t error;
     const char *text = q->body != NULL ? q->body : "";
-    size_t mark_n = hs_resp_text_mark(text, q->body_n);
+    size_t mark_n = hs_text_mark_len(text, q->body_n);
     json_t *body = json_loadb(text + mark_n, q->body_n - mark_n, 0, &error);
     if (body == NULL)
         refuse(r, MHD_HTTP_BAD_REQUEST, "the body is not JSON: %s at byte %d",

@@ -7,6 +7,7 @@
 #include "reader.h"
 
 #include "hearsay/file.h"
+#include "hearsay/text_file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,7 +15,7 @@
 #include <sys/stat.h>
 
 /* Both limits are far beyond what the 64 instances of a member need. */
-enum { FILE_MAX = 1 << 20, FILES_MAX = 1024, ESCAPE_LEN = sizeof("\\u0000") - 1 };
+enum { FILE_MAX = 1 << 20, FILES_MAX = 1024 };
 
 struct loader {
     const char *dir;
@@ -26,33 +27,14 @@ struct loader {
     char text[FILE_MAX + 1];
 };
 
-/* Windows PowerShell writes UTF-16. Characters beyond ASCII occur only in strings, so they become
- * escapes. Returns the length. */
-static size_t narrow(const uint8_t *text, size_t n, char *out)
+/* Reads each byte that is not UTF-8 as Latin-1. Such bytes occur only in strings. */
+static void escape_latin1(const char *text, size_t n, struct hs_buffer *out)
 {
-    size_t low = text[0] == 0xfe || text[0] == '\0', out_n = 0;
-    for (size_t i = 0; i + 1 < n; i += 2) {
-        unsigned unit = text[i + low] | (unsigned)text[i + 1 - low] << 8;
-        if (unit < 0x80)
-            out[out_n++] = (char)unit;
-        else if (unit != 0xfeff)
-            out_n += (size_t)snprintf(out + out_n, ESCAPE_LEN + 1, "\\u%04x", unit);
-    }
-    return out_n;
-}
-
-/* Reads each byte that is not UTF-8 as Latin-1. Returns the length. */
-static size_t escape_latin1(const char *text, size_t n, char *out)
-{
-    size_t out_n = 0;
-    for (size_t i = 0; i < n;) {
-        size_t len = (uint8_t)text[i] < 0x80 ? 1 : hs_utf8_len(text + i, n - i);
-        if (len == 0)
-            out_n += (size_t)snprintf(out + out_n, ESCAPE_LEN + 1, "\\u%04x", (uint8_t)text[i++]);
-        for (; len > 0; len--)
-            out[out_n++] = text[i++];
-    }
-    return out_n;
+    for (size_t i = 0, len; i<n; i += len> 0 ? len : 1)
+        if ((len = hs_utf8_len(text + i, n - i)) > 0)
+            hs_buffer_put(out, text + i, len);
+        else
+            hs_buffer_printf(out, "\\u%04x", (uint8_t)text[i]);
 }
 
 static void put_check(const struct reader *r, json_t *check)
@@ -95,12 +77,12 @@ static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs
 {
     const struct reader reader = {out, r, true};
     json_error_t error;
-    size_t skipped_n = hs_resp_text_mark(text, n), blank_n = skipped_n;
+    size_t blank_n = 0;
     while (blank_n < n && memchr(" \t\r\n", text[blank_n], strlen(" \t\r\n")) != NULL)
         blank_n++;
     if (blank_n == n)
         return true;
-    json_t *file = json_loadb(text + skipped_n, n - skipped_n, 0, &error);
+    json_t *file = json_loadb(text, n, 0, &error);
     if (file == NULL)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "line %d is not JSON: %s", error.line,
                       reader_syntax_error(&error));
@@ -123,13 +105,14 @@ static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs
 bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
                        struct refusal *r)
 {
-    char *utf8 = hs_alloc_raw(n * ESCAPE_LEN + 1);
-    if (utf8 == NULL)
-        return refuse(r, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
-    n = hs_resp_text_is_utf16(text, n) ? narrow((const uint8_t *)text, n, utf8)
-                                       : escape_latin1(text, n, utf8);
-    bool ok = parse_utf8(utf8, n, pass, out, r);
-    hs_free(utf8);
+    struct hs_buffer decoded = {0}, utf8 = {0};
+    hs_text_decode(text, n, &decoded);
+    escape_latin1(decoded.p, decoded.n, &utf8);
+    bool ok = decoded.failed || utf8.failed
+                  ? refuse(r, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory")
+                  : parse_utf8(utf8.p, utf8.n, pass, out, r);
+    hs_buffer_free(&decoded);
+    hs_buffer_free(&utf8);
     return ok;
 }
 

@@ -8,6 +8,8 @@
  */
 #include "store_int.h"
 
+#include "hearsay/text_file.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -119,20 +121,15 @@ static uint32_t count_lines(const char *text, size_t n)
 {
     uint32_t found = 0;
     for (size_t at = 0; at < n; found++)
-        at += hs_resp_text_line(text + at, n - at);
+        at += hs_text_line_len(text + at, n - at);
     return found;
 }
 
-/* text is n bytes, NUL-terminated and ours to cut up. What is missing at the
- * end is missed at the last line. */
+/* Modifies the terminated text. A missing part is reported at the last line. */
 static bool all_lines(struct nodesconf *p, char *text, size_t n)
 {
-    if (hs_resp_text_is_utf16(text, n)) {
-        p->line = 1;
-        return nodesconf_refuse(p, "this is UTF-16 text: save it as UTF-8");
-    }
-    for (size_t at = hs_resp_text_mark(text, n); at < n;) {
-        size_t len = hs_resp_text_line(text + at, n - at);
+    for (size_t at = 0; at < n;) {
+        size_t len = hs_text_line_len(text + at, n - at);
         p->line++;
         if (!one_line(p, text + at, len))
             return false;
@@ -273,18 +270,10 @@ static void parser_destroy(struct nodesconf *p)
     hs_free(p);
 }
 
-static struct hs_topo *parse(struct nodesconf *p, const char *text, size_t n)
+static struct hs_topo *parse(struct nodesconf *p, char *text, size_t n)
 {
-    char *copy = hs_alloc(n + 1);
-    bool ok =
-        copy != NULL && p->t != NULL && p->line_seen != NULL && p->table != NULL && p->args != NULL;
-    if (!ok) {
-        nodesconf_refuse(p, NODESCONF_NO_MEMORY);
-    } else {
-        memcpy(copy, text, n);
-        ok = all_lines(p, copy, n);
-    }
-    hs_free(copy);
+    bool has_memory = p->t != NULL && p->line_seen != NULL && p->table != NULL && p->args != NULL;
+    bool ok = has_memory ? all_lines(p, text, n) : nodesconf_refuse(p, NODESCONF_NO_MEMORY);
     if (!ok) {
         hs_topo_destroy(p->t);
         return NULL;
@@ -302,14 +291,18 @@ struct hs_topo *hs_nodesconf_parse(const char *text, size_t n, int64_t now_ms,
                  n == 0 ? "it is empty" : "it is larger than any nodes.conf can be (64 MiB)");
         return NULL;
     }
-    struct nodesconf *p = parser_create(text, n);
+    struct hs_buffer copy = {0};
+    hs_text_decode(text, n, &copy);
+    struct nodesconf *p = copy.failed ? NULL : parser_create(copy.p, copy.n);
     if (p == NULL) {
+        hs_buffer_free(&copy);
         snprintf(err->text, sizeof(err->text), NODESCONF_NO_MEMORY);
         return NULL;
     }
     p->err = err;
     p->now_ms = now_ms;
-    struct hs_topo *t = parse(p, text, n);
+    struct hs_topo *t = parse(p, copy.p, copy.n);
     parser_destroy(p);
+    hs_buffer_free(&copy);
     return t;
 }

@@ -3,6 +3,7 @@
 #include "registry_int.h"
 
 #include "hearsay/file.h"
+#include "hearsay/text_file.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -39,9 +40,14 @@ bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, siz
     snprintf(r->files[FILE_REPORTS].path, sizeof(r->files[0].path), "%s.reports", stem);
     ssize_t n = text != NULL ? hs_file_load(path, text, FILE_MAX) : -ENOMEM;
     uint32_t line = 0;
-    const char *wrong =
-        n >= 0 ? registry_text_read(text, (size_t)n, &r->scratch, &r->composition, &line) : NULL;
+    struct hs_buffer decoded = {0}; /* users may edit this file */
+    hs_text_decode(text, (size_t)hs_max(n, 0), &decoded);
     hs_free(text);
+    n = decoded.failed ? -ENOMEM : n;
+    const char *wrong =
+        n >= 0 ? registry_text_read(decoded.p, decoded.n, &r->scratch, &r->composition, &line)
+               : NULL;
+    hs_buffer_free(&decoded);
     if (n < 0 && n != -ENOENT) {
         snprintf(why, why_n, "%s: %s", path, strerror((int)-n));
         return false;

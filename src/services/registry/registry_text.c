@@ -6,7 +6,6 @@
 #include "registry_int.h"
 
 #define FORMAT "hearsay-services "
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define BLANKS " \t\r\n"
 
 /* Version 1.5 would refuse such a field without naming the cause, or would run another check. */
@@ -152,9 +151,7 @@ const char *registry_text_read(const char *text, size_t n, struct hs_field_buffe
     *line = 1;
     hs_fields_clear(b);
     if (strlen(text) != n)
-        return "the file has NUL bytes: it is damaged, or was saved as UTF-16 instead of UTF-8";
-    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
-        l.p += strlen(BYTE_ORDER_MARK);
+        return "the file has NUL bytes, so it is damaged";
     next_line(&l);
     *line = l.number;
     if (*l.p == '\0')

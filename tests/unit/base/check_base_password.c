@@ -5,6 +5,8 @@
 #include "hearsay/base.h"
 
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #define COUNT(a) (int)(sizeof(a) / sizeof((a)[0]))
 
@@ -36,14 +38,27 @@ START_TEST(credentials_are_masked_and_other_text_is_kept)
 }
 END_TEST
 
+static const char *read_as_file(const char *bytes, size_t n, char password[HS_PASSWORD_LEN])
+{
+    char path[32];
+    int fd = memfd_create("password", MFD_CLOEXEC);
+    ck_assert_int_eq(write(fd, bytes, n), (ssize_t)n);
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    const char *why = hs_password_read(path, password);
+    close(fd);
+    return why;
+}
+
 START_TEST(a_byte_order_mark_and_line_ends_are_not_part_of_the_password)
 {
     static const char *const files[] = {" a b ", " a b \n", "\xef\xbb\xbf a b \r\n \t\r\n"};
     char password[HS_PASSWORD_LEN];
     for (int i = 0; i < COUNT(files); i++) {
-        ck_assert_ptr_null(hs_password_parse(files[i], strlen(files[i]), password));
+        ck_assert_ptr_null(read_as_file(files[i], strlen(files[i]), password));
         ck_assert_str_eq(password, " a b ");
     }
+    ck_assert_ptr_null(read_as_file("\xff\xfex\0\r\0\n\0", 8, password));
+    ck_assert_str_eq(password, "x");
 }
 END_TEST
 
@@ -55,7 +70,7 @@ START_TEST(a_file_without_exactly_one_password_is_refused)
     ck_assert_ptr_nonnull(hs_password_parse(longest, sizeof(longest), password));
     ck_assert_ptr_nonnull(strstr(hs_password_parse("\r\n", 2, password), "empty"));
     ck_assert_ptr_nonnull(strstr(hs_password_parse("a\nb", 3, password), "several lines"));
-    ck_assert_ptr_nonnull(strstr(hs_password_parse("\xff\xfex\0", 4, password), "UTF-16"));
+    ck_assert_ptr_nonnull(strstr(hs_password_parse("x\0", 2, password), "NUL"));
     ck_assert_ptr_nonnull(strstr(hs_password_read("/", password), "directory"));
     ck_assert_ptr_nonnull(strstr(hs_password_read("/dev/zero", password), "NUL"));
 }

@@ -51,17 +51,17 @@ START_TEST(how_a_file_was_saved_does_not_change_what_it_says)
 }
 END_TEST
 
-START_TEST(text_in_utf_16_is_called_so)
+START_TEST(text_in_utf_16_loads)
 {
     static const char little[] = "\xff\xfep\0o\0r\0t\0 \0001\0\n";
     static const char big[] = "\xfe\xff\0p\0o\0r\0t\0 \0001\0\n";
     static const char bare[] = "p\0o\0r\0t\0 \0001\0\n";
-    ck_assert_int_eq(LOAD(bytes(little, sizeof(little))), -1);
-    assert_why("main.conf:1: this is UTF-16 text: save it as UTF-8");
-    ck_assert_int_eq(LOAD(bytes(big, sizeof(big) - 1)), -1);
-    assert_why("main.conf:1: this is UTF-16 text");
-    ck_assert_int_eq(LOAD(bytes(bare, sizeof(bare))), -1);
-    assert_why("main.conf:1: this is UTF-16 text");
+    ck_assert_int_eq(LOAD(bytes(little, sizeof(little))), 0);
+    ck_assert_uint_eq(conf.port, 1);
+    ck_assert_int_eq(LOAD(bytes(big, sizeof(big) - 1)), 0);
+    ck_assert_uint_eq(conf.port, 1);
+    ck_assert_int_eq(LOAD(bytes(bare, sizeof(bare))), 0);
+    ck_assert_uint_eq(conf.port, 1);
 }
 END_TEST
 
@@ -213,7 +213,7 @@ int main(void)
     tcase_add_checked_fixture(tc, conf_files_setup, conf_files_teardown);
     tcase_add_loop_test(tc, how_a_file_was_saved_does_not_change_what_it_says, 0,
                         (int)(sizeof(saved) / sizeof(saved[0])));
-    tcase_add_test(tc, text_in_utf_16_is_called_so);
+    tcase_add_test(tc, text_in_utf_16_loads);
     tcase_add_test(tc, a_directive_of_a_newer_server_is_warned_of_and_no_more);
     tcase_add_loop_test(tc, a_name_that_was_meant_otherwise_is_refused_with_the_nearest, 0,
                         (int)(sizeof(mistyped) / sizeof(mistyped[0])));

@@ -98,6 +98,10 @@ START_TEST(a_mark_and_other_ends_of_lines_are_seen_as_at_start)
 {
     set("port", "7000");
     check("\xef\xbb\xbfport 6379\n", "\xef\xbb\xbfport 7000\n");
+    size_t n;
+    char *utf8 = hs_conf_rewrite_text(&conf, "\xff\xfe#\0\xfc\0\n\0", 8, &n, NULL, 0);
+    ck_assert(strncmp(utf8, "#\xc3\xbc\n", 4) == 0 && strstr(utf8, "\nport 7000\n") != NULL);
+    hs_free(utf8);
     check("timeout 5\rport 6379\r", "timeout 0\nport 7000\n");
     check("port\xc2\xa0"
           "6379\n",

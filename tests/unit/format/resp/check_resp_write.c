@@ -140,47 +140,6 @@ START_TEST(short_values_and_commands_are_written_whole)
 }
 END_TEST
 
-/* The bytes after the first n are not part of the file. */
-static const struct {
-    const char *text;
-    size_t n, mark_n, line_n;
-    bool is_utf16;
-} files[] = {
-    {"\n", 0, 0, 0, false},
-    {"\xef\xbb\xbfx", 3, 3, 3, false},
-    {"\xef\xbb\xbfx", 4, 3, 4, false},
-    {"\xef\xbb\xbf", 2, 0, 2, false},
-    {"\xef\xbb\xbe", 3, 0, 3, false},
-    {"\xff\xfex", 2, 0, 2, true},
-    {"\xfe\xffx", 3, 0, 3, true},
-    {"\xff\xfe", 1, 0, 1, false},
-    {"a\0b\0", 4, 0, 4, true},
-    {"\0a\0b", 4, 0, 4, true},
-    {"a\0b\0", 3, 0, 3, false},
-    {"a\0bc", 4, 0, 4, false},
-    {"a\0\0\0", 4, 0, 4, false},
-    {"\0\0\0\0", 4, 0, 4, false},
-    {"\nab", 3, 0, 1, false},
-    {"ab\nc", 4, 0, 3, false},
-    {"ab\rc", 4, 0, 3, false},
-    {"ab\r\nc", 5, 0, 4, false},
-    {"a\r\n", 3, 0, 3, false},
-    {"a\r\n", 2, 0, 2, false},
-    {"ab\n", 2, 0, 2, false},
-};
-
-START_TEST(a_file_has_a_mark_an_encoding_and_a_first_line)
-{
-    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-        const char *text = files[i].text;
-        ck_assert_msg(hs_resp_text_mark(text, files[i].n) == files[i].mark_n &&
-                          hs_resp_text_line(text, files[i].n) == files[i].line_n &&
-                          hs_resp_text_is_utf16(text, files[i].n) == files[i].is_utf16,
-                      "file %zu", i);
-    }
-}
-END_TEST
-
 int main(void)
 {
     Suite *s = suite_create("resp_write");
@@ -191,7 +150,6 @@ int main(void)
     tcase_add_test(t, an_endless_error_is_cut_and_stays_one_line);
     tcase_add_loop_test(t, lines_split_into_words, 0, (int)(sizeof(lines) / sizeof(lines[0])));
     tcase_add_test(t, short_values_and_commands_are_written_whole);
-    tcase_add_test(t, a_file_has_a_mark_an_encoding_and_a_first_line);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

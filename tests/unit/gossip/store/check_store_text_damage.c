@@ -13,7 +13,7 @@ START_TEST(no_file_that_was_cut_short_before_its_last_vote_is_accepted)
 }
 END_TEST
 
-START_TEST(text_in_utf_16_is_called_so)
+START_TEST(text_in_utf_16_loads)
 {
     static const char *const marks[] = {"\xff\xfe", "\xfe\xff", ""};
     static const char ascii[] = ME VARS;
@@ -25,9 +25,9 @@ START_TEST(text_in_utf_16_is_called_so)
             text[n++] = (char)(i == 1 ? '\0' : *c);
             text[n++] = (char)(i == 1 ? *c : '\0');
         }
-        ck_assert_ptr_null(hs_nodesconf_parse(text, n, NOW_MS, &err));
-        ck_assert_str_eq(err.text, "this is UTF-16 text: save it as UTF-8");
-        ck_assert_uint_eq(err.line, 1);
+        struct hs_topo *t = hs_nodesconf_parse(text, n, NOW_MS, &err);
+        ck_assert_msg(t != NULL && t->nodes_n == 1 && err.text[0] == '\0', "%s", err.text);
+        hs_topo_destroy(t);
     }
 }
 END_TEST
@@ -157,7 +157,7 @@ int main(void)
     Suite *s = suite_create("store_text_damage");
     TCase *tc = tcase_create("text");
     tcase_add_test(tc, no_file_that_was_cut_short_before_its_last_vote_is_accepted);
-    tcase_add_test(tc, text_in_utf_16_is_called_so);
+    tcase_add_test(tc, text_in_utf_16_loads);
     tcase_add_loop_test(tc, every_way_to_be_broken_names_its_line_and_its_reason, 0,
                         (int)(sizeof(broken) / sizeof(broken[0])));
     tcase_add_test(tc, a_file_of_zeroes_is_called_unwritten);

@@ -2,6 +2,8 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "registry_fixture.h"
 
+#include "hearsay/text_file.h"
+
 /* The values of the composed fields with that prefix. */
 static const char *composed(const char *prefix)
 {
@@ -198,8 +200,10 @@ static const struct {
 START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
 {
     uint32_t line;
-    const char *why = registry_text_read(files[_i].text, strlen(files[_i].text), &r->registered,
-                                         &r->composition, &line);
+    struct hs_buffer text = {0};
+    hs_text_decode(files[_i].text, strlen(files[_i].text), &text);
+    const char *why = registry_text_read(text.p, text.n, &r->registered, &r->composition, &line);
+    hs_buffer_free(&text);
     if (files[_i].line == 0) {
         ck_assert_pstr_eq(why, NULL);
         ck_assert_str_eq(composed("id="), files[_i].ids_or_cause);
@@ -207,8 +211,8 @@ START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
         ck_assert_ptr_nonnull(strstr(why, files[_i].ids_or_cause));
         ck_assert_uint_eq(line, files[_i].line);
     }
-    why = registry_text_read("\xff\xfeh\0", 4, &r->registered, &r->composition, &line);
-    ck_assert_ptr_nonnull(strstr(why, "UTF-16"));
+    why = registry_text_read("h\0", 2, &r->registered, &r->composition, &line);
+    ck_assert_ptr_nonnull(strstr(why, "NUL"));
 }
 END_TEST
 
