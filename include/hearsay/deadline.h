@@ -14,4 +14,11 @@ static inline int64_t hs_deadline_share_ms(hs_mono deadline, int64_t own_limit_m
     return hs_max(hs_min(own_limit_ms, (deadline.ms - hs_clock().mono.ms) / 2), 0);
 }
 
+/* The time at which one of `parts` equal parts of the remaining time has passed. */
+static inline hs_mono hs_deadline_part(hs_mono deadline, int64_t parts)
+{
+    hs_mono now = hs_clock().mono;
+    return (hs_mono){now.ms + hs_mono_since(deadline, now) / parts};
+}
+
 #endif

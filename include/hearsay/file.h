@@ -24,22 +24,21 @@ ssize_t hs_file_load(const char *path, char *text, size_t room);
 
 struct hs_save;
 
-/* Replaces the file atomically. Copies the path and the text, and sets *out on success. When the
- * save has ended, its thread adds 1 to a duplicate of the eventfd `done_fd`, unless that is -1. */
-int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n, int done_fd);
-/* The same, with a mode as for hs_file_replace(). */
-int hs_save_begin_with_mode(struct hs_save **out, const char *path, const char *text, size_t n,
-                            mode_t mode, int done_fd);
-/* The same, for a file whose old text must not outlast a failed save. A failure leaves the file
- * empty, which needs no free space, unless the file cannot be written at all. */
-int hs_save_begin_or_empty(struct hs_save **out, const char *path, const char *text, size_t n,
-                           mode_t mode, int done_fd);
-/* The same, without forcing the text to disk: for a file that a reboot makes worthless. */
-int hs_save_begin_unsynced(struct hs_save **out, const char *path, const char *text, size_t n,
-                           mode_t mode, int done_fd);
-/* Like hs_save_begin(), but overwrites part of an existing file: faster, and not atomic. */
-int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
-                     int done_fd);
+/* The zeroed method replaces the file atomically and durably. */
+struct hs_save_method {
+    mode_t mode; /* as for hs_file_replace() */
+    /* For a file whose old text must not outlast a failed save. A failure leaves the file empty,
+     * which needs no free space, unless the file cannot be written at all. */
+    bool empties_on_failure;
+    bool skips_sync; /* for a file that a reboot makes worthless */
+    bool overwrites; /* an existing file at `off`: faster, and not atomic */
+    size_t off;
+};
+
+/* Copies the path and the text, and sets *out on success. When the save has ended, its thread adds
+ * 1 to the eventfd `done_fd`, unless that is -1. Release the save before closing the eventfd. */
+int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n,
+                  struct hs_save_method method, int done_fd);
 /* True once, when the save has ended: *err is 0 if the text is on disk, and *s becomes NULL. */
 bool hs_save_collect(struct hs_save **s, int *err);
 /* For a shutdown: waits until the save has ended, at most until that time. NULL is allowed. */

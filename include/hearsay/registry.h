@@ -156,7 +156,7 @@ bool hs_registry_reap(struct hs_registry *r, const char *id, uint64_t target, in
 /* Collects finished saves, and begins the next saves. Returns the mono ms of the next call, unless
  * the worker is woken before. */
 int64_t hs_registry_save(struct hs_registry *r, int64_t now);
-/* Gives unsaved changes a moment to reach the disk. */
-void hs_registry_finish_saves(struct hs_registry *r);
+/* Saves what is unsaved, and waits for the disk at most until the deadline. */
+void hs_registry_finish_saves(struct hs_registry *r, hs_mono deadline);
 
 #endif

@@ -49,7 +49,8 @@ struct hs_server {
     bool (*order)(struct hs_server *s, const struct hs_cmd *cmd);
 
     /* From HS_STOP_FINISH on. */
-    bool restarts; /* this node has announced a planned restart */
+    hs_mono deadline; /* of all waits for clients and disks in the current step of the stop */
+    bool restarts;    /* this node has announced a planned restart */
 
     /* One plug-in may set each of these in HS_START_OPEN, and the last also in HS_START_LOAD. */
     struct hs_wake *on_snapshot; /* posted instead of hs_events_wake() */

@@ -1,46 +1,36 @@
-/* file.c - the two kinds of save, and the reference count between a save's thread and its caller.
- */
+/* file.c - reads and replaces small files, and saves them in a job. */
 #include "base_int.h"
 
 #include "hearsay/file.h"
+#include "hearsay/job.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <poll.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct method {
-    off_t off; /* -1: replace the file */
-    mode_t mode;
-    bool empties_on_failure;
-    bool skips_sync;
-    bool only_creates;
-};
-
 struct hs_save {
-    atomic_int holders; /* the caller and the thread; the last one frees the save */
-    atomic_bool is_done;
+    struct hs_job job;
     int err, done_fd;
     char path[PATH_MAX];
-    struct method method;
+    struct hs_save_method method;
     size_t n;
     char text[];
 };
 
 /* Closes fd. The metadata of a new file needs a sync too. */
-static int write_file(int fd, struct method m, const char *text, size_t n)
+static int write_file(int fd, struct hs_save_method m, const char *text, size_t n)
 {
     ssize_t written = 0;
     for (size_t done = 0; done < n && written >= 0; done += (size_t)written)
-        written = pwrite(fd, text + done, n - done, (m.off < 0 ? 0 : m.off) + (off_t)done);
-    bool ok = written >= 0 && (m.skips_sync || (m.off < 0 ? fsync(fd) : fdatasync(fd)) == 0);
+        written = pwrite(fd, text + done, n - done, (off_t)(m.off + done));
+    bool ok = written >= 0 && (m.skips_sync || (m.overwrites ? fdatasync(fd) : fsync(fd)) == 0);
     int err = ok ? 0 : -errno;
     return close(fd) != 0 && err == 0 ? -errno : err;
 }
@@ -65,7 +55,7 @@ static int rename_if_free(const char *from, const char *to)
 }
 
 static int replace_file(const char *path, const char *suffix, const char *text, size_t n,
-                        struct method m)
+                        struct hs_save_method m, int (*move)(const char *from, const char *to))
 {
     mode_t mode = m.mode;
     char temporary[PATH_MAX + NAME_MAX];
@@ -80,7 +70,7 @@ static int replace_file(const char *path, const char *suffix, const char *text, 
         err = write_file(fd, m, text, n);
     else
         close(fd);
-    if (err == 0 && (m.only_creates ? rename_if_free : rename)(temporary, path) == 0)
+    if (err == 0 && move(temporary, path) == 0)
         return m.skips_sync ? 0 : sync_directory(temporary);
     err = err != 0 ? err : -errno;
     unlink(temporary);
@@ -89,13 +79,13 @@ static int replace_file(const char *path, const char *suffix, const char *text, 
 
 int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode)
 {
-    return replace_file(path, suffix, text, n, (struct method){.off = -1, .mode = mode});
+    return replace_file(path, suffix, text, n, (struct hs_save_method){.mode = mode}, rename);
 }
 
 int base_file_create(const char *path, const char *text, size_t n, mode_t mode)
 {
-    struct method method = {.off = -1, .mode = mode, .only_creates = true};
-    return replace_file(path, ".again", text, n, method);
+    struct hs_save_method method = {.mode = mode};
+    return replace_file(path, ".again", text, n, method, rename_if_free);
 }
 
 static int overwrite(const struct hs_save *s)
@@ -106,7 +96,7 @@ static int overwrite(const struct hs_save *s)
 
 static int replace(const struct hs_save *s)
 {
-    int err = replace_file(s->path, ".tmp", s->text, s->n, s->method);
+    int err = replace_file(s->path, ".tmp", s->text, s->n, s->method, rename);
     if (err == 0 || !s->method.empties_on_failure)
         return err;
     int fd = open(s->path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, s->method.mode);
@@ -115,80 +105,44 @@ static int replace(const struct hs_save *s)
     return err;
 }
 
-static void run(void *arg)
+static void run(struct hs_job *job)
 {
-    struct hs_save *s = arg;
-    if (s->method.off < 0)
-        base_kept_replace(s->path, s->text, s->n, s->method.mode);
+    struct hs_save *s = (struct hs_save *)job;
+    if (s->method.overwrites)
+        base_kept_overwrite(s->path, s->method.off, s->text, s->n);
     else
-        base_kept_overwrite(s->path, (size_t)s->method.off, s->text, s->n);
-    s->err = s->method.off < 0 ? replace(s) : overwrite(s);
-    atomic_store(&s->is_done, true);
-    if (s->done_fd >= 0)
-        eventfd_write(s->done_fd, 1);
-    hs_save_release(s);
+        base_kept_replace(s->path, s->text, s->n, s->method.mode);
+    s->err = s->method.overwrites ? overwrite(s) : replace(s);
 }
 
-static int begin(struct hs_save **out, const char *path, const char *text, size_t n,
-                 struct method method, int done_fd)
+static void notify(struct hs_job *job)
+{
+    eventfd_write(((struct hs_save *)job)->done_fd, 1);
+}
+
+int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n,
+                  struct hs_save_method method, int done_fd)
 {
     if (strlen(path) >= PATH_MAX)
         return -ENAMETOOLONG;
     struct hs_save *s = hs_alloc(sizeof(*s) + n);
     if (s == NULL)
         return -ENOMEM;
+    s->job = (struct hs_job){.name = "hs-save", .run = run, .notify = done_fd >= 0 ? notify : NULL};
     snprintf(s->path, sizeof(s->path), "%s", path);
     memcpy(s->text, text, n);
     s->method = method;
     s->n = n;
-    /* The thread may outlive the caller's descriptor. Without a duplicate, polling still works. */
-    s->done_fd = done_fd >= 0 ? fcntl(done_fd, F_DUPFD_CLOEXEC, 0) : -1;
-    atomic_init(&s->holders, 2);
-    int err = hs_thread_begin("hs-save", run, s);
-    if (err == 0) {
+    s->done_fd = done_fd;
+    int err = hs_job_start(&s->job);
+    if (err == 0)
         *out = s;
-        return 0;
-    }
-    atomic_store(&s->holders, 1);
-    hs_save_release(s);
     return err;
-}
-
-int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n, int done_fd)
-{
-    return begin(out, path, text, n, (struct method){.off = -1}, done_fd);
-}
-
-int hs_save_begin_with_mode(struct hs_save **out, const char *path, const char *text, size_t n,
-                            mode_t mode, int done_fd)
-{
-    return begin(out, path, text, n, (struct method){.off = -1, .mode = mode}, done_fd);
-}
-
-int hs_save_begin_or_empty(struct hs_save **out, const char *path, const char *text, size_t n,
-                           mode_t mode, int done_fd)
-{
-    struct method method = {.off = -1, .mode = mode, .empties_on_failure = true};
-    return begin(out, path, text, n, method, done_fd);
-}
-
-int hs_save_begin_unsynced(struct hs_save **out, const char *path, const char *text, size_t n,
-                           mode_t mode, int done_fd)
-{
-    struct method method = {
-        .off = -1, .mode = mode, .empties_on_failure = true, .skips_sync = true};
-    return begin(out, path, text, n, method, done_fd);
-}
-
-int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
-                     int done_fd)
-{
-    return begin(out, path, text, n, (struct method){.off = (off_t)off}, done_fd);
 }
 
 bool hs_save_collect(struct hs_save **s, int *err)
 {
-    if (*s == NULL || !atomic_load(&(*s)->is_done))
+    if (*s == NULL || !hs_job_is_done(&(*s)->job))
         return false;
     *err = (*s)->err;
     hs_save_release(*s);
@@ -198,17 +152,13 @@ bool hs_save_collect(struct hs_save **s, int *err)
 
 void hs_save_wait(const struct hs_save *s, hs_mono until)
 {
-    while (s != NULL && !atomic_load(&s->is_done) && hs_clock().mono.ms < until.ms)
+    while (s != NULL && !hs_job_is_done(&s->job) && hs_clock().mono.ms < until.ms)
         poll(NULL, 0, 1);
 }
 
 void hs_save_release(struct hs_save *s)
 {
-    if (s == NULL || atomic_fetch_sub(&s->holders, 1) > 1)
-        return;
-    if (s->done_fd >= 0)
-        close(s->done_fd);
-    hs_free(s);
+    hs_job_release((struct hs_job *)s);
 }
 
 ssize_t hs_file_read(const char *path, char *text, size_t room)

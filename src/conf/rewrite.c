@@ -13,7 +13,7 @@
 #include <string.h>
 
 enum {
-    LINE_N = 16384, /* no line of a file that started us is longer */
+    LINE_N = 16384, /* the loader refuses longer lines */
 };
 
 static const char mark[] = CONF_REWRITE_MARK;
@@ -186,7 +186,7 @@ static void take_line(struct rewrite *w, const char *line, size_t n)
     }
 }
 
-/* Before what the file did not have. */
+/* Writes the comment that precedes the appended directives, once. */
 static void put_mark(struct rewrite *w)
 {
     if (w->out.n > 0 && w->out.p[w->out.n - 1] != '\n')

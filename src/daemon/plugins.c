@@ -1,7 +1,11 @@
 /* plugins.c - registers the plug-ins of this build, and calls their hooks. */
 #include "daemon_int.h"
 
+#include "hearsay/deadline.h"
 #include "hearsay/omitted.h"
+
+/* For one plug-in in one step. A longer wait for a hung disk would only prolong the outage. */
+enum { STOP_STEP_MS = 2000 };
 
 void daemon_plugins_register(struct daemon *d)
 {
@@ -43,9 +47,12 @@ void daemon_plugins_stop(struct daemon *d, enum hs_stop_step step)
     d->server.restarts = d->grace_ms != 0;
     while (hs_plugins[n] != NULL)
         n++;
-    while (n-- > 0)
+    while (n-- > 0) {
+        d->server.deadline.ms =
+            hs_clock().mono.ms + hs_deadline_share_ms(d->deadline, STOP_STEP_MS);
         if (hs_plugins[n]->stop[step] != NULL)
             hs_plugins[n]->stop[step](&d->server);
+    }
 }
 
 void daemon_tell_address(void *unused)

@@ -1,23 +1,27 @@
-/* loader.c - keys read by a thread of their own, for who may not wait: their disk may hang, or be
- * somewhere else.
+/* loader.c - loads certificates and keys in a job, because their disk may hang.
  *
- * Bound: one read at a time, so one thread hangs at most. Whoever asked may be gone when it ends,
- * so the thread needs nothing but the loader, and the last to leave frees it. */
+ * One load runs at a time, so at most one thread hangs. */
 #include "tls_int.h"
+
+#include "hearsay/job.h"
 
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
 
-struct hs_tls_loader {
-    struct hs_lock *lock; /* of all but conf and why while they are read and written */
-    enum { IDLE, READS, HAS_READ } state;
-    bool is_left;            /* to the thread */
-    void (*done)(void *ctx); /* NULL: nobody waits any more */
+struct load {
+    struct hs_job job;
+    void (*done)(void *ctx);
     void *ctx;
     struct hs_conf conf;
     struct hs_tls_keys *keys;
     char why[HS_TLS_LOAD_WHY_LEN];
+};
+
+struct hs_tls_loader {
+    struct hs_lock *lock; /* all reactors share a loader */
+    struct load *load;    /* running or uncollected, or NULL */
+    bool is_forgotten;
 };
 
 /* A read may still run when the process exits, so OpenSSL must not free its state in an exit
@@ -40,44 +44,54 @@ struct hs_tls_loader *hs_tls_loader_create(void)
     return l;
 }
 
-static void free_loader(struct hs_tls_loader *l)
+static void run(struct hs_job *job)
 {
-    hs_tls_keys_free(l->keys);
-    hs_lock_destroy(l->lock);
-    hs_free(l);
+    struct load *l = (struct load *)job;
+    l->keys = hs_tls_load(&l->conf, l->why, sizeof(l->why));
 }
 
-static void run(void *p)
+static void notify(struct hs_job *job)
 {
-    struct hs_tls_loader *l = p;
-    struct hs_tls_keys *keys = hs_tls_load(&l->conf, l->why, sizeof(l->why));
-    hs_lock_take(l->lock);
-    bool is_left = l->is_left;
-    l->state = l->done != NULL ? HAS_READ : IDLE;
-    if (l->done != NULL) {
-        l->keys = keys;
-        l->done(l->ctx);
-    } else {
-        hs_tls_keys_free(keys);
-    }
-    hs_lock_release(l->lock);
-    if (is_left)
-        free_loader(l);
+    struct load *l = (struct load *)job;
+    l->done(l->ctx);
+}
+
+static void free_keys(struct hs_job *job)
+{
+    hs_tls_keys_free(((struct load *)job)->keys);
+}
+
+static void drop_finished(struct hs_tls_loader *l)
+{
+    if (l->load == NULL || !hs_job_is_done(&l->load->job))
+        return;
+    hs_job_release(&l->load->job);
+    l->load = NULL;
+}
+
+static int start(struct hs_tls_loader *l, const struct hs_conf *conf, void (*done)(void *ctx),
+                 void *ctx)
+{
+    struct load *load = hs_alloc(sizeof(*load));
+    if (load == NULL)
+        return -ENOMEM;
+    load->job = (struct hs_job){.name = "keys", .run = run, .notify = notify, .fini = free_keys};
+    load->done = done;
+    load->ctx = ctx;
+    load->conf = *conf;
+    int err = hs_job_start(&load->job);
+    l->load = err == 0 ? load : NULL;
+    l->is_forgotten = false;
+    return err;
 }
 
 int hs_tls_loader_begin(struct hs_tls_loader *l, const struct hs_conf *conf,
                         void (*done)(void *ctx), void *ctx)
 {
-    int err = -EBUSY;
     hs_lock_take(l->lock);
-    if (l->state == IDLE) {
-        l->conf = *conf;
-        l->done = done;
-        l->ctx = ctx;
-        err = hs_thread_begin("keys", run, l);
-    }
-    if (err == 0)
-        l->state = READS; /* run() waits for the lock before it looks */
+    if (l->is_forgotten)
+        drop_finished(l);
+    int err = l->load == NULL ? start(l, conf, done, ctx) : -EBUSY;
     hs_lock_release(l->lock);
     return err;
 }
@@ -85,12 +99,12 @@ int hs_tls_loader_begin(struct hs_tls_loader *l, const struct hs_conf *conf,
 bool hs_tls_loader_take(struct hs_tls_loader *l, struct hs_tls_keys **keys, char *why, size_t why_n)
 {
     hs_lock_take(l->lock);
-    bool has_read = l->state == HAS_READ;
+    bool has_read = l->load != NULL && !l->is_forgotten && hs_job_is_done(&l->load->job);
     if (has_read) {
-        *keys = l->keys;
-        snprintf(why, why_n, "%s", l->keys == NULL ? l->why : "");
-        l->keys = NULL;
-        l->state = IDLE;
+        *keys = l->load->keys;
+        snprintf(why, why_n, "%s", *keys == NULL ? l->load->why : "");
+        l->load->keys = NULL;
+        drop_finished(l);
     }
     hs_lock_release(l->lock);
     return has_read;
@@ -99,24 +113,18 @@ bool hs_tls_loader_take(struct hs_tls_loader *l, struct hs_tls_keys **keys, char
 void hs_tls_loader_forget(struct hs_tls_loader *l)
 {
     hs_lock_take(l->lock);
-    struct hs_tls_keys *keys = l->keys;
-    l->done = NULL;
-    l->keys = NULL;
-    if (l->state == HAS_READ)
-        l->state = IDLE;
+    l->is_forgotten = true;
+    if (l->load != NULL)
+        hs_job_mute(&l->load->job);
+    drop_finished(l);
     hs_lock_release(l->lock);
-    hs_tls_keys_free(keys);
 }
 
 void hs_tls_loader_destroy(struct hs_tls_loader *l)
 {
     if (l == NULL)
         return;
-    hs_tls_loader_forget(l);
-    hs_lock_take(l->lock);
-    bool hangs = l->state == READS;
-    l->is_left = true;
-    hs_lock_release(l->lock);
-    if (!hangs)
-        free_loader(l);
+    hs_job_release((struct hs_job *)l->load);
+    hs_lock_destroy(l->lock);
+    hs_free(l);
 }

@@ -24,7 +24,10 @@ enum {
     OFF_GRACE = OFF_WALL + 8,
     HEADER_LEN = OFF_GRACE + 4,
 };
-enum { FILE_MODE = 0600, SAVE_WAIT_MS = 1000 }; /* the page cache takes the largest file by then */
+enum { SAVE_WAIT_MS = 1000 }; /* the page cache takes the largest file by then */
+
+static const struct hs_save_method METHOD = {
+    .mode = 0600, .empties_on_failure = true, .skips_sync = true};
 
 static const char *path_of(const struct daemon *d, char path[PATH_MAX])
 {
@@ -70,7 +73,7 @@ void daemon_checkpoint_discard(struct daemon *d)
 {
     char path[PATH_MAX];
     if (d->has_checkpoint)
-        hs_save_begin_unsynced(&d->checkpoint_save, path_of(d, path), "", 0, FILE_MODE, -1);
+        hs_save_begin(&d->checkpoint_save, path_of(d, path), "", 0, METHOD, -1);
 }
 
 static int finish_save(struct daemon *d)
@@ -100,8 +103,8 @@ static int write_file(struct daemon *d, const struct hs_checkpoint_writer *w)
     hs_put64(w->p + OFF_WALL, (uint64_t)now.wall_ms);
     hs_put32(w->p + OFF_GRACE, d->grace_ms);
     hs_put64(w->p + OFF_HASH, hs_hash(w->p + OFF_BOOT_ID, w->n - OFF_BOOT_ID));
-    int err = hs_save_begin_unsynced(&d->checkpoint_save, path_of(d, path), (const char *)w->p,
-                                     w->n, FILE_MODE, -1);
+    int err =
+        hs_save_begin(&d->checkpoint_save, path_of(d, path), (const char *)w->p, w->n, METHOD, -1);
     return err != 0 ? err : finish_save(d);
 }
 

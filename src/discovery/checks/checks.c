@@ -1,6 +1,7 @@
 /* checks.c - the thread that follows the registry, runs the checks and announces them. */
 #include "checks_int.h"
 
+#include "hearsay/deadline.h"
 #include "hearsay/published.h"
 
 enum {
@@ -17,7 +18,7 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
         return NULL;
     }
     k->conf = *conf;
-    k->results.copy_fd = conf->stem != NULL ? results_copy_open(conf->stem) : -1;
+    results_init(k);
     k->transfers.wake_fd = k->wake.fd;
     k->registry = hs_registry_create(
         &(struct hs_registry_conf){&k->wake, conf->progress, conf->replaces_on_reuse});
@@ -63,8 +64,9 @@ void hs_checks_ignore_probes(struct hs_checks *k)
     atomic_store(&k->ignores_probes, true);
 }
 
-void hs_checks_stop(struct hs_checks *k, bool restarts)
+void hs_checks_stop(struct hs_checks *k, bool restarts, hs_mono deadline)
 {
+    k->deadline = deadline;
     atomic_store(&k->restarts, restarts);
     atomic_store(&k->stop, true);
     hs_wake_force(&k->wake);
@@ -223,7 +225,7 @@ static void announce(struct hs_checks *k)
     hs_offer_write(a, k->public, results);
     if (a->definitions != NULL)
         hs_definitions_keep(a->definitions);
-    k->results.save_at = 0;
+    hs_saved_file_mark(&k->results.file, 0);
     k->must_announce = !k->conf.announce(k->conf.ctx, a);
     if (!k->must_announce)
         k->free_ix ^= 1;
@@ -289,8 +291,9 @@ void hs_checks_run(struct hs_checks *k)
         }
         atomic_store(&k->starved_n, starved_n);
     }
-    results_finish(k, atomic_load(&k->restarts));
-    hs_registry_finish_saves(k->registry);
+    /* The results are only a cache, so the registrations get most of the time. */
+    results_finish(k, atomic_load(&k->restarts), hs_deadline_part(k->deadline, 4));
+    hs_registry_finish_saves(k->registry, k->deadline);
 }
 
 uint32_t hs_checks_starved(const struct hs_checks *k)

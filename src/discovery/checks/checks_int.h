@@ -5,8 +5,10 @@
 #include "hearsay/boot.h"
 #include "hearsay/checks.h"
 
+#include "hearsay/saved_file.h"
 #include "hearsay/wire.h"
 
+#include <limits.h>
 #include <poll.h>
 #include <string.h>
 
@@ -168,10 +170,10 @@ struct results_date {
 
 /* The file of results. */
 struct results {
-    struct hs_save *save;
-    int64_t save_at; /* mono ms; 0 after a change */
+    struct hs_saved_file file;
+    char path[PATH_MAX];
     bool may_exist;  /* the file may have a result */
-    bool has_failed; /* the last save */
+    bool is_dropped; /* a stop that is no restart saves no results */
     struct results_date inherited;
     int copy_fd;                  /* -1: this node has no copy in shared memory */
     int64_t copy_at;              /* mono ms of the copy's next renewal; 0 after a save */
@@ -183,6 +185,7 @@ struct hs_checks {
     struct hs_checks_conf conf;
     struct hs_wake wake;
     atomic_bool ignores_probes, stop, restarts, has_moved;
+    hs_mono deadline; /* written before `stop` */
     _Atomic uint32_t starved_n;
     struct hs_registry *registry;
     /* The thread's own. */
@@ -231,9 +234,10 @@ void results_copy_read(int fd, char text[RESULTS_TEXT_SIZE]);
 
 /* ---- results.c ---- */
 
+void results_init(struct hs_checks *k);
 void results_restore(struct hs_checks *k, uint32_t pause_ms);
 /* Returns the mono ms of the next call, unless the thread is woken before. */
 int64_t results_save(struct hs_checks *k, int64_t now);
-void results_finish(struct hs_checks *k, bool keeps);
+void results_finish(struct hs_checks *k, bool keeps, hs_mono deadline);
 
 #endif

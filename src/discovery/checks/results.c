@@ -4,23 +4,12 @@
  * time, unless the next process gets a new /dev/shm, as a container of Docker does. */
 #include "checks_int.h"
 
-#include "hearsay/file.h"
-
-#include <limits.h>
-
 enum {
     RENEW_MS = 300000, /* a save costs ext4 about 30 KiB, which makes 3 GB a year */
     COPY_MS = 5000,    /* between two renewals of the copy, and from the last save to the exit */
     DOUBTED_MS = 250,  /* bridges a start and the first probe of a healthy service */
     FILE_MODE = 0600,  /* as the files of the registry */
-    STOP_WAIT_MS = 500,
 };
-
-static const char *path_of(const struct hs_checks *k, char path[PATH_MAX])
-{
-    snprintf(path, PATH_MAX, "%s.results", k->conf.stem);
-    return path;
-}
 
 /* Only a planned restart hands this time over, because a crash may hide a later success or
  * registration. The downtime does not count, because no client could report meanwhile. */
@@ -42,8 +31,8 @@ static void resume_failure(struct hs_checks *k, struct check *c)
 
 void results_restore(struct hs_checks *k, uint32_t pause_ms)
 {
-    char path[PATH_MAX], text[RESULTS_TEXT_SIZE] = "";
-    if (k->conf.stem == NULL || hs_file_load(path_of(k, path), text, sizeof(text) - 1) <= 0)
+    char text[RESULTS_TEXT_SIZE] = "";
+    if (k->conf.stem == NULL || hs_file_load(k->results.path, text, sizeof(text) - 1) <= 0)
         return;
     k->results.may_exist = true;
     results_copy_read(k->results.copy_fd, text);
@@ -57,15 +46,15 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     }
 }
 
-static void end_save(struct hs_checks *k, int err)
+static void end_save(void *checks, int err)
 {
-    char path[PATH_MAX];
-    if (err != 0 && !k->results.has_failed)
+    struct hs_checks *k = checks;
+    if (err != 0 && k->results.file.error == 0)
         hs_log(HS_LOG_NOTICE,
                "Cannot save the check results in '%s': %s. After a restart, each instance is "
                "missing until its first probe.",
-               path_of(k, path), strerror(-err));
-    k->results.has_failed = err != 0;
+               k->results.path, strerror(-err));
+    k->results.may_exist |= err != 0;
     k->results.copy_at = 0;
 }
 
@@ -78,21 +67,41 @@ static struct results_date date_of_results(const struct hs_checks *k, struct res
     return own;
 }
 
-/* Saves the results of the first n checks. A node without results needs no file. */
-static void begin_save(struct hs_checks *k, uint32_t n)
+/* A node without results needs no file. */
+static bool write_text(void *checks, struct hs_buffer *out)
 {
+    struct hs_checks *k = checks;
     struct results *r = &k->results;
-    char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
+    char text[RESULTS_TEXT_SIZE];
     struct results_date own = {hs_boot_now(), atomic_load(&k->stop) ? 0 : RENEW_MS};
-    size_t len = results_text_write(k->v, n, date_of_results(k, own), text);
+    size_t len = results_text_write(k->v, r->is_dropped ? 0 : k->n, date_of_results(k, own), text);
+    bool is_needed = len > 0 || r->may_exist;
+    hs_buffer_put(out, text, len);
     r->saved_at = own.at;
     r->text_hash = hs_hash(text, len);
-    int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
-                                                               len, FILE_MODE, k->wake.fd)
-                                      : 0;
-    if (err != 0)
-        end_save(k, err);
-    r->may_exist = len > 0 || err != 0;
+    r->may_exist = len > 0;
+    if (is_needed)
+        hs_saved_file_mark(&r->file, hs_clock().mono.ms + RENEW_MS);
+    return is_needed;
+}
+
+void results_init(struct hs_checks *k)
+{
+    struct results *r = &k->results;
+    r->copy_fd = -1;
+    if (k->conf.stem == NULL)
+        return;
+    r->copy_fd = results_copy_open(k->conf.stem);
+    snprintf(r->path, sizeof(r->path), "%s.results", k->conf.stem);
+    r->file = (struct hs_saved_file){
+        .path = r->path,
+        .method = {.mode = FILE_MODE, .empties_on_failure = true, .skips_sync = true},
+        .done_fd = k->wake.fd,
+        .write = write_text,
+        .ended = end_save,
+        .ctx = k,
+    };
+    hs_saved_file_mark(&r->file, 0);
 }
 
 /* Returns the mono ms of the next renewal. Until a running save has ended, the file's text is
@@ -101,7 +110,7 @@ static int64_t renew_copy(struct hs_checks *k, int64_t now)
 {
     struct results *r = &k->results;
     char text[RESULTS_TEXT_SIZE];
-    if (r->copy_fd < 0 || r->save != NULL || !r->may_exist || r->has_failed)
+    if (r->copy_fd < 0 || r->file.save != NULL || !r->may_exist || r->file.error != 0)
         return INT64_MAX;
     if (now >= r->copy_at) {
         struct results_date own = {.at = r->copy_at == 0 ? r->saved_at : hs_boot_now()};
@@ -115,31 +124,17 @@ static int64_t renew_copy(struct hs_checks *k, int64_t now)
 
 int64_t results_save(struct hs_checks *k, int64_t now)
 {
-    struct results *r = &k->results;
-    int err;
-    if (hs_save_collect(&r->save, &err))
-        end_save(k, err);
-    if (k->conf.stem == NULL || r->save != NULL)
-        return INT64_MAX;
-    if (now >= r->save_at) {
-        begin_save(k, k->n);
-        r->save_at = r->may_exist ? now + RENEW_MS : INT64_MAX;
-    }
-    return hs_min(r->save_at, renew_copy(k, now));
+    int64_t at = hs_saved_file_step(&k->results.file, now);
+    return hs_min(at, renew_copy(k, now));
 }
 
-void results_finish(struct hs_checks *k, bool keeps)
+void results_finish(struct hs_checks *k, bool keeps, hs_mono deadline)
 {
     struct results *r = &k->results;
-    hs_mono until = {hs_clock().mono.ms + STOP_WAIT_MS};
-    int err;
     for (uint32_t i = 0; i < k->n; i++)
         suspend_failure(k, k->v[i]);
-    hs_save_wait(r->save, until);
-    if (k->conf.stem != NULL && (r->save == NULL || hs_save_collect(&r->save, &err)))
-        begin_save(k, keeps ? k->n : 0);
-    hs_save_wait(r->save, until);
-    hs_save_release(r->save);
-    r->save = NULL;
+    r->is_dropped = !keeps;
+    hs_saved_file_mark(&r->file, 0);
+    hs_saved_file_finish(&r->file, deadline);
     results_copy_discard(r->copy_fd);
 }

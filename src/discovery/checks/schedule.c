@@ -102,7 +102,7 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
     if (c->is_inherited && !c->is_starved) {
         c->is_inherited = false;
         c->lapses_at = 0;
-        k->results.save_at = 0;
+        hs_saved_file_mark(&k->results.file, 0);
     }
     bool shows_name = is_unsent && !damping_keeps(&c->damping);
     if (damping_step(&c->damping, c->thresholds, shows_name ? HS_CHECK_UNRESOLVED : result)) {

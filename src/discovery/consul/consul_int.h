@@ -298,6 +298,7 @@ struct client {
 struct hs_consul {
     struct hs_wake wake;
     atomic_bool stop;
+    hs_mono deadline; /* written before `stop` */
     struct hs_snapshot *snapshot;
     uint32_t reader;
     struct hs_consul_node node; /* first_change becomes 0 once the snapshot has that change */

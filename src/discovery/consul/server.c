@@ -20,7 +20,6 @@ enum {
     SHORTAGE_PAUSE_MS = 100,
     OUTDATED_BYTES_MAX = 64 << 20, /* beyond this, the slowest readers are dropped */
     SLEEP_MAX_MS = 3600000,
-    FINISH_MS = 500, /* at a stop, for the requests that have arrived */
 };
 
 /* The data of an epoll event is NULL, a listener's address in hs_consul, or a waiting request. */
@@ -185,7 +184,6 @@ void server_turn(struct hs_consul *s, int max_ms)
  * blocking query ends as at its timeout, so that its client sees no error. */
 static void finish_requests(struct hs_consul *s)
 {
-    int64_t until_ms = hs_clock().mono.ms + FINISH_MS;
     for (uint32_t i = 0; i < s->listeners_n; i++)
         watch(s, EPOLL_CTL_DEL, s->listeners[i], 0, NULL);
     s->is_finishing = true;
@@ -194,7 +192,7 @@ static void finish_requests(struct hs_consul *s)
             waiters_wake(s, s->waiters[i], REQUEST_WOKEN);
     do
         server_turn(s, 1);
-    while ((s->requests_n > 0 || clients_has_new(s)) && hs_clock().mono.ms < until_ms);
+    while ((s->requests_n > 0 || clients_has_new(s)) && hs_clock().mono.ms < s->deadline.ms);
 }
 
 void hs_consul_run(struct hs_consul *s)
@@ -223,8 +221,9 @@ void hs_consul_restore(struct hs_consul *s, struct hs_checkpoint_reader r)
     absences_restore(&s->absences, r);
 }
 
-void hs_consul_stop(struct hs_consul *s)
+void hs_consul_stop(struct hs_consul *s, hs_mono deadline)
 {
+    s->deadline = deadline;
     atomic_store(&s->stop, true);
     hs_wake_force(&s->wake);
 }

@@ -12,7 +12,6 @@
 enum {
     SWEEP_MS = 1000,            /* between searches for idle TCP clients */
     TCP_SEND_BUFFER = 64 << 10, /* bounds the kernel's memory for a client that does not read */
-    FINISH_MS = 250,            /* at a stop, for the TCP clients that await a reply */
 };
 
 struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader)
@@ -127,9 +126,8 @@ static void run_tcp(struct hs_dns *d)
 {
     while (!atomic_load(&d->is_stopping))
         serve_tcp(d, true, SWEEP_MS);
-    int64_t until_ms = hs_clock().mono.ms + FINISH_MS;
     serve_tcp(d, false, 0);
-    for (int64_t ms; tcp_owes_reply(d) && (ms = until_ms - hs_clock().mono.ms) > 0;)
+    for (int64_t ms; tcp_owes_reply(d) && (ms = d->deadline.ms - hs_clock().mono.ms) > 0;)
         serve_tcp(d, false, (int)ms);
 }
 
@@ -148,8 +146,9 @@ void hs_dns_run(struct hs_dns *d)
         run_tcp(d);
 }
 
-void hs_dns_stop(struct hs_dns *d)
+void hs_dns_stop(struct hs_dns *d, hs_mono deadline)
 {
+    d->deadline = deadline;
     atomic_store(&d->is_stopping, true);
     hs_wake_force(&d->stop);
 }

@@ -59,6 +59,7 @@ struct hs_dns {
     struct udp_figures last_figures; /* from just before that */
     struct hs_wake stop;
     atomic_bool is_stopping;
+    hs_mono deadline;      /* written before `is_stopping` */
     atomic_uint running_n; /* calls of hs_dns_run() */
     _Atomic uint64_t counters[HS_DNS_COUNTERS];
     _Atomic uint64_t noticed_drops_n;

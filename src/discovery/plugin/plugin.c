@@ -1,6 +1,8 @@
 /* plugin.c - discovery as a plug-in: its hooks, and the threads that answer clients. */
 #include "discovery_int.h"
 
+#include "hearsay/deadline.h"
+
 enum { QUEUED_REPORTS_MS = 500 }; /* to read the requests that have waited for this process */
 
 struct discovery discovery;
@@ -44,23 +46,24 @@ static void begin_stop(struct hs_server *s)
 }
 
 /* The ports close before any wait for the disk. A hanging save can delay the exit without limit,
- * and a client would wait at an open port instead of asking its next server. */
+ * and a client would wait at an open port instead of asking its next server. Slow clients get
+ * only a small part of the time, because new clients wait meanwhile. */
 static void stop(struct hs_server *s)
 {
     if (discovery.consul_thread.is_started) {
-        hs_consul_stop(discovery.consul);
+        hs_consul_stop(discovery.consul, hs_deadline_part(s->deadline, 4));
         hs_server_join_thread(&discovery.consul_thread);
     }
     if (discovery.consul != NULL)
         hs_consul_close(discovery.consul);
     if (discovery.dns_threads_n > 0)
-        hs_dns_stop(discovery.dns);
+        hs_dns_stop(discovery.dns, hs_deadline_part(s->deadline, 8));
     for (uint32_t i = 0; i < discovery.dns_threads_n; i++)
         hs_server_join_thread(&discovery.dns_threads[i]);
     if (discovery.dns != NULL)
         hs_dns_close(discovery.dns);
     if (discovery.checks_thread.is_started) {
-        hs_checks_stop(discovery.checks, s->restarts);
+        hs_checks_stop(discovery.checks, s->restarts, s->deadline);
         hs_server_join_thread(&discovery.checks_thread);
     }
 }

@@ -50,5 +50,5 @@ int terms_file_write(struct hs_save **out, const char *path, const struct hs_nod
                                  .terms = saved->terms};
     size_t n = hs_channel_put_request(&q, text).n;
     text[n] = '\n';
-    return hs_save_begin(out, path, text, n + 1, done_fd);
+    return hs_save_begin(out, path, text, n + 1, (struct hs_save_method){0}, done_fd);
 }

@@ -18,7 +18,7 @@ void hs_guard_io_destroy(struct hs_guard_io *p)
     for (struct conn *c = LIST_FIRST(&p->due); c != NULL; c = LIST_NEXT(c, entry))
         guard_io_close(p, c);
     guard_io_reap(p);
-    hs_save_release(p->save);
+    hs_save_release(p->file.save);
     hs_ledger_close(p->ledger);
     if (p->epoll >= 0)
         close(p->epoll);
@@ -140,7 +140,7 @@ static void wait(struct hs_guard_io *p)
 void hs_guard_io_run(struct hs_guard_io *p)
 {
     p->now = hs_clock().mono.ms;
-    while (!atomic_load_explicit(&p->stop, memory_order_relaxed)) {
+    while (!atomic_load(&p->stop)) {
         care(p);
         tell_all(p);
         step(p, &(struct hs_guard_event){.type = HS_GUARD_EV_TICK});
@@ -150,12 +150,13 @@ void hs_guard_io_run(struct hs_guard_io *p)
         tell_all(p);
     }
     guard_io_end_fences(p);
-    guard_io_state_flush(p);
+    guard_io_state_flush(p, p->deadline);
 }
 
-void hs_guard_io_stop(struct hs_guard_io *p)
+void hs_guard_io_stop(struct hs_guard_io *p, hs_mono deadline)
 {
-    atomic_store_explicit(&p->stop, true, memory_order_relaxed);
+    p->deadline = deadline;
+    atomic_store(&p->stop, true);
     hs_wake_force(&p->wake);
 }
 

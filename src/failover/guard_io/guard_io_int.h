@@ -13,9 +13,9 @@
 #include "redirects.h"
 
 #include "hearsay/conf.h"
-#include "hearsay/file.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/ledger.h"
+#include "hearsay/saved_file.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -106,10 +106,9 @@ struct trust {
     hs_ix source; /* of the last listing */
 };
 
-struct saved {              /* what the state file holds */
+struct saved {              /* what the last save began with */
     uint64_t pause, memory; /* their version numbers */
     bool is_paused;
-    int64_t renew_at; /* when its remaining times are outdated; 0 if it has none */
     uint32_t guards_n;
     struct hs_node_id guards[HS_GUARDS_MAX];
 };
@@ -171,9 +170,9 @@ struct hs_guard_io {
     uint64_t listings_n;
     struct hs_node_id self;
     struct trust trust;
-    struct saved saved, saving;
-    struct hs_save *save; /* the running save, or NULL */
-    int64_t save_at;      /* no save before then, because the last one failed */
+    struct hs_saved_file file;
+    struct saved saved;
+    hs_mono deadline; /* of the stop; written before `stop` */
     atomic_int save_error;
     _Atomic uint32_t rechecks_n;                               /* calls of hs_guard_io_recheck() */
     struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX]; /* changed under the lock */
@@ -371,7 +370,7 @@ void guard_io_state_load(struct hs_guard_io *p);
 /* Starts a save if the state has changed. Never waits. */
 void guard_io_state_save(struct hs_guard_io *p);
 /* At shutdown: waits a bounded time until the state is on disk. */
-void guard_io_state_flush(struct hs_guard_io *p);
+void guard_io_state_flush(struct hs_guard_io *p, hs_mono deadline);
 
 /* ---- events.c ---- */
 /* Makes the lane's status visible to other threads. */

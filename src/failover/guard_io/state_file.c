@@ -31,7 +31,6 @@ enum {
                HS_GUARD_DAMAGED_MAX * (HS_ID_LEN + 136),
     SAVE_AGAIN_MS = 10000, /* after a failure */
     RENEW_MS = 60000,      /* while a deadline runs; a power loss prolongs it by at most this */
-    LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
 
 static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {
@@ -191,13 +190,14 @@ static bool take_file(struct hs_guard_io *p, struct hs_arg text)
         r.elections.v[i].barred_ms -= down_ms;
     }
     p->saved.pause = r.pause.number;
-    p->saved.renew_at = r.pause_until_ms != 0 || r.elections.n > 0 ? hs_clock().mono.ms : 0;
+    if (r.pause_until_ms != 0 || r.elections.n > 0)
+        hs_saved_file_mark(&p->file, 0);
     hs_guard_recall(p->guard, &r.elections);
     hs_guard_recall_damage(p->guard, &r.damaged);
     return is_whole && r.has_pause && (r.has_end || !r.has_header);
 }
 
-void guard_io_state_load(struct hs_guard_io *p)
+static void load(struct hs_guard_io *p)
 {
     char text[FILE_LEN];
     ssize_t n = hs_file_load(p->conf.state_file, text, sizeof(text));
@@ -212,17 +212,17 @@ void guard_io_state_load(struct hs_guard_io *p)
                p->conf.state_file);
 }
 
-/* ---- writing; errors are errno values ---- */
+/* ---- writing ---- */
 
-static void report(struct hs_guard_io *p, int err)
+static void end_save(void *guard_io, int err)
 {
-    int before = atomic_exchange(&p->save_error, err);
-    p->save_at = err != 0 ? p->now + SAVE_AGAIN_MS : 0;
-    if (err != 0 && before == 0)
+    struct hs_guard_io *p = guard_io;
+    atomic_store(&p->save_error, -err);
+    if (err != 0 && p->file.error == 0)
         hs_log(HS_LOG_WARNING,
                "Guard: cannot write '%s': %s. A pause would not survive a restart of this guard.",
-               p->conf.state_file, strerror(err));
-    else if (err == 0 && before != 0)
+               p->conf.state_file, strerror(-err));
+    else if (err == 0 && p->file.error != 0)
         hs_log(HS_LOG_NOTICE, "Guard: '%s' is writable again", p->conf.state_file);
 }
 
@@ -231,81 +231,41 @@ int hs_guard_io_save_error(const struct hs_guard_io *p)
     return atomic_load(&p->save_error);
 }
 
-/* False while a save is running. */
-static bool collect(struct hs_guard_io *p)
-{
-    int err;
-    if (!hs_save_collect(&p->save, &err))
-        return p->save == NULL;
-    if (err == 0)
-        p->saved = p->saving;
-    report(p, -err);
-    return true;
-}
-
 /* The file has to show when a deadline has passed, or a reboot would bring the deadline back. */
-static void renew_within(struct saved *content, int64_t left_ms)
+static void renew_within(struct hs_guard_io *p, int64_t left_ms)
 {
-    int64_t at = hs_clock().mono.ms + hs_min(left_ms, RENEW_MS);
-    if (left_ms > 0 && (content->renew_at == 0 || at < content->renew_at))
-        content->renew_at = at;
+    if (left_ms > 0)
+        hs_saved_file_mark(&p->file, hs_clock().mono.ms + hs_min(left_ms, RENEW_MS));
 }
 
-static size_t put_memory(struct hs_guard_io *p, struct hs_boot_time now, char *text, size_t room)
+static void put_memory(struct hs_guard_io *p, struct hs_boot_time now, struct hs_buffer *text)
 {
     struct hs_guard_elections e;
     struct hs_guard_damaged d;
     hs_guard_elections(hs_guard_io_begin(p), &e);
     hs_guard_damaged(p->guard, &d);
     hs_guard_io_end(p);
-    size_t n = (size_t)snprintf(text, room,
-                                "boot %" PRIu64 " %" PRId64 "\nelections %" PRId64 " %" PRIu64 "\n",
-                                now.boot_id, now.uptime_ms, now.wall_ms, e.epoch);
+    hs_buffer_printf(text, "boot %" PRIu64 " %" PRId64 "\nelections %" PRId64 " %" PRIu64 "\n",
+                     now.boot_id, now.uptime_ms, now.wall_ms, e.epoch);
     for (uint32_t i = 0; i < e.n; i++) {
-        n += (size_t)snprintf(text + n, room - n, "election %.*s %" PRId64 " %" PRId64 "\n",
-                              HS_ID_LEN, e.v[i].id.hex, e.v[i].blocked_ms, e.v[i].barred_ms);
-        renew_within(&p->saving, hs_max(e.v[i].blocked_ms, e.v[i].barred_ms));
+        hs_buffer_printf(text, "election %.*s %" PRId64 " %" PRId64 "\n", HS_ID_LEN, e.v[i].id.hex,
+                         e.v[i].blocked_ms, e.v[i].barred_ms);
+        renew_within(p, hs_max(e.v[i].blocked_ms, e.v[i].barred_ms));
     }
     for (const struct hs_guard_damaged_node *v = d.v; v < d.v + d.n; v++) {
         const struct hs_guard_link *l = &v->damage.link;
-        n += (size_t)snprintf(text + n, room - n,
-                              "damage %.*s %s %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRId64
-                              " %" PRId64 "\n",
-                              HS_ID_LEN, v->id.hex, kinds[v->damage.kind], v->damage.is_linked,
-                              l->run, l->history, l->master_run, l->full_n, l->partial_n);
+        hs_buffer_printf(
+            text, "damage %.*s %s %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRId64 " %" PRId64 "\n",
+            HS_ID_LEN, v->id.hex, kinds[v->damage.kind], v->damage.is_linked, l->run, l->history,
+            l->master_run, l->full_n, l->partial_n);
     }
-    return n;
 }
 
-static void begin_save(struct hs_guard_io *p, const struct saved *content,
-                       const struct hs_guard_pause *pause)
-{
-    char text[FILE_LEN];
-    struct hs_boot_time now = hs_boot_now();
-    int64_t until = pause->left_ms > 0 ? now.wall_ms + pause->left_ms : 0;
-    p->saving = *content;
-    p->saving.renew_at = 0;
-    renew_within(&p->saving, pause->left_ms);
-    size_t n =
-        (size_t)snprintf(text, LINE_LEN, "hearsay-guard 1\npause %" PRIu64 " %" PRId64 " %s\n",
-                         pause->number, until, pause->reason);
-    for (uint32_t i = 0; i < content->guards_n; i++)
-        n += (size_t)snprintf(text + n, sizeof(text) - n, "guard %.*s\n", HS_ID_LEN,
-                              content->guards[i].hex);
-    n += put_memory(p, now, text + n, sizeof(text) - n);
-    n += (size_t)snprintf(text + n, sizeof(text) - n, "end\n");
-    int err = hs_save_begin(&p->save, p->conf.state_file, text, n, -1);
-    if (err != 0)
-        report(p, -err);
-}
-
-void guard_io_state_save(struct hs_guard_io *p)
+static struct saved current_content(struct hs_guard_io *p, struct hs_guard_pause *pause)
 {
     struct hs_guard_peer peers[HS_GUARDS_MAX];
     struct hs_guard_question now = {0};
     struct saved content = p->saved;
-    if (!collect(p) || p->now < p->save_at)
-        return;
     const struct hs_guard *g = hs_guard_io_begin(p);
     hs_guard_question(g, HS_NIL, HS_NIL, &now); /* for the pause, in constant time */
     if (p->view_version != 0) {                 /* before that, remembered guards have no place */
@@ -317,20 +277,55 @@ void guard_io_state_save(struct hs_guard_io *p)
     hs_guard_io_end(p);
     content.pause = now.pause.number;
     content.is_paused = now.pause.left_ms > 0;
-    bool is_aged = p->saved.renew_at != 0 && p->now >= p->saved.renew_at;
-    if (is_aged || content.pause != p->saved.pause || content.is_paused != p->saved.is_paused ||
-        content.memory != p->saved.memory || content.guards_n != p->saved.guards_n ||
-        memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
-        begin_save(p, &content, &now.pause);
+    *pause = now.pause;
+    return content;
 }
 
-void guard_io_state_flush(struct hs_guard_io *p)
+static bool write_text(void *guard_io, struct hs_buffer *text)
 {
-    int64_t until = hs_clock().mono.ms + LAST_SAVE_MS;
-    p->saved.renew_at = hs_min(p->saved.renew_at, p->now);
-    guard_io_state_save(p);
-    while (p->save != NULL && hs_clock().mono.ms < until) {
-        hs_save_wait(p->save, (hs_mono){until});
-        guard_io_state_save(p);
-    }
+    struct hs_guard_io *p = guard_io;
+    struct hs_guard_pause pause;
+    p->saved = current_content(p, &pause);
+    struct hs_boot_time now = hs_boot_now();
+    renew_within(p, pause.left_ms);
+    hs_buffer_printf(text, "hearsay-guard 1\npause %" PRIu64 " %" PRId64 " %s\n", pause.number,
+                     pause.left_ms > 0 ? now.wall_ms + pause.left_ms : 0, pause.reason);
+    for (uint32_t i = 0; i < p->saved.guards_n; i++)
+        hs_buffer_printf(text, "guard %.*s\n", HS_ID_LEN, p->saved.guards[i].hex);
+    put_memory(p, now, text);
+    hs_buffer_puts(text, "end\n");
+    return true;
+}
+
+void guard_io_state_load(struct hs_guard_io *p)
+{
+    p->file = (struct hs_saved_file){.path = p->conf.state_file,
+                                     .done_fd = -1,
+                                     .retry_ms = SAVE_AGAIN_MS,
+                                     .write = write_text,
+                                     .ended = end_save,
+                                     .ctx = p};
+    load(p);
+}
+
+static void mark_change(struct hs_guard_io *p)
+{
+    struct hs_guard_pause pause;
+    struct saved content = current_content(p, &pause);
+    if (content.pause != p->saved.pause || content.is_paused != p->saved.is_paused ||
+        content.memory != p->saved.memory || content.guards_n != p->saved.guards_n ||
+        memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
+        hs_saved_file_mark(&p->file, 0);
+}
+
+void guard_io_state_save(struct hs_guard_io *p)
+{
+    mark_change(p);
+    hs_saved_file_step(&p->file, p->now);
+}
+
+void guard_io_state_flush(struct hs_guard_io *p, hs_mono deadline)
+{
+    mark_change(p);
+    hs_saved_file_finish(&p->file, deadline);
 }

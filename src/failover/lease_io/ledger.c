@@ -143,9 +143,11 @@ static void begin_save(struct hs_ledger *l, hs_mono now)
     memset(l->text, '\n', sizeof(l->text));
     put_slot(l, l->text + off);
     l->version = hs_lease_grantor_unsaved(l->grantor);
-    int err = l->has_file
-                  ? hs_save_begin_at(&l->save, l->path, off, l->text + off, SLOT_LEN, l->wake_fd)
-                  : hs_save_begin(&l->save, l->path, l->text, sizeof(l->text) - 1, l->wake_fd);
+    struct hs_save_method method = {.overwrites = l->has_file, .off = l->has_file ? off : 0};
+    int err =
+        l->has_file
+            ? hs_save_begin(&l->save, l->path, l->text + off, SLOT_LEN, method, l->wake_fd)
+            : hs_save_begin(&l->save, l->path, l->text, sizeof(l->text) - 1, method, l->wake_fd);
     if (err != 0)
         note_result(l, err, now);
 }

@@ -68,8 +68,9 @@ void hs_monitor_destroy(struct hs_monitor *m)
     hs_free(m);
 }
 
-void hs_monitor_stop(struct hs_monitor *m)
+void hs_monitor_stop(struct hs_monitor *m, hs_mono deadline)
 {
+    m->deadline = deadline;
     atomic_store(&m->stop, true);
     hs_wake_force(&m->shared.wake);
 }

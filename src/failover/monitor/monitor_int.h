@@ -12,6 +12,7 @@
 #include "view.h"
 
 #include "hearsay/published.h"
+#include "hearsay/saved_file.h"
 #include "hearsay/session.h"
 
 enum {
@@ -98,13 +99,6 @@ struct panel {
     struct hs_prng random;
 };
 
-struct state_file {
-    struct hs_save *save; /* in progress */
-    uint64_t digest;      /* of what was saved last */
-    hs_mono saved_at;
-    int error; /* errno of the last save */
-};
-
 /* A problem that was logged. */
 struct logged {
     char text[HS_MONITOR_PROBLEM_LEN];
@@ -115,6 +109,7 @@ struct hs_monitor {
     struct shared shared;
     struct hs_monitor_conf wiring;
     atomic_bool stop;
+    hs_mono deadline; /* written before `stop` */
     struct hs_now now;
     struct hs_published own; /* a copy of the node's own snapshot, without its topology */
     struct resolver resolver;
@@ -137,7 +132,8 @@ struct hs_monitor {
     hs_mono published_at;
     uint64_t publications, topo_version, topo_digest;
     struct logged logged[LOGGED_MAX];
-    struct state_file file;
+    struct hs_saved_file file;
+    uint64_t saved_digest; /* of the view in the last save; 0 after a failure */
 };
 
 static inline void monitor_count(struct hs_monitor *m, enum hs_monitor_counter counter)

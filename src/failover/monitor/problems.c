@@ -155,7 +155,7 @@ static void list_problems(const struct hs_monitor *m, struct hs_monitor_status *
     if (m->file.error != 0)
         add(status, false,
             "Cannot write %s (%s). After a restart this node will depend on its seeds.",
-            m->wiring.state_file, strerror(m->file.error));
+            m->wiring.state_file, strerror(-m->file.error));
     add_foreigners(m, status);
 }
 

@@ -8,8 +8,6 @@
  */
 #include "monitor_int.h"
 
-#include "hearsay/file.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,19 +17,17 @@ enum {
     HEADER_LEN = 32 + HS_JOIN_MAX * ADDRESS_LEN,
     FILE_MAX = 16 << 20, /* 16,384 nodes take under 4 MiB */
     SAVE_GAP_MS = 1000,
-    FINISH_MS = 2000, /* of waiting for the disk at shutdown */
 };
 
-static void write_header(const struct hs_monitor *m, bool uses_tls, char out[HEADER_LEN])
+static void put_header(struct hs_buffer *out, const struct hs_monitor *m)
 {
-    size_t n =
-        (size_t)snprintf(out, HEADER_LEN, "hearsay-monitor 1 %s", uses_tls ? "tls" : "plain");
+    char seed[HS_ENDPOINT_TEXT_LEN];
+    hs_buffer_printf(out, "hearsay-monitor 1 %s", m->uses_tls ? "tls" : "plain");
     for (uint32_t i = 0; i < m->own.conf.monitor_n; i++) {
-        out[n++] = ' ';
-        hs_endpoint_text(m->own.conf.monitor[i].name, m->own.conf.monitor[i].port, out + n);
-        n += strlen(out + n);
+        hs_endpoint_text(m->own.conf.monitor[i].name, m->own.conf.monitor[i].port, seed);
+        hs_buffer_printf(out, " %s", seed);
     }
-    snprintf(out + n, HEADER_LEN - n, "\n");
+    hs_buffer_puts(out, "\n");
 }
 
 /* ---- reading ---- */
@@ -39,21 +35,21 @@ static void write_header(const struct hs_monitor *m, bool uses_tls, char out[HEA
 /* Returns NULL, or why the text is of no use. */
 static const char *restore(struct hs_monitor *m, const char *text, size_t n, char why[VIEW_WHY_LEN])
 {
-    char header[HEADER_LEN];
+    char memory[HEADER_LEN];
+    struct hs_buffer header = hs_buffer_fixed(memory, sizeof(memory));
     if (strncmp(text, "hearsay-monitor 1 ", strlen("hearsay-monitor 1 ")) != 0)
         return "unknown format";
     m->uses_tls = strncmp(text, "hearsay-monitor 1 tls", strlen("hearsay-monitor 1 tls")) == 0;
-    write_header(m, m->uses_tls, header);
-    size_t header_len = strlen(header);
-    if (strncmp(text, header, header_len) != 0)
+    put_header(&header, m);
+    if (strncmp(text, header.p, header.n) != 0)
         return "it was written for other seeds";
     if (m->uses_tls && m->wiring.tls == NULL)
         return "it was written for TLS";
-    m->known = view_parse(text + header_len, n - header_len, m->own.conf.nodes_max, why);
+    m->known = view_parse(text + header.n, n - header.n, m->own.conf.nodes_max, why);
     return m->known == NULL ? why : NULL;
 }
 
-void state_file_load(struct hs_monitor *m)
+static void load(struct hs_monitor *m)
 {
     char why[VIEW_WHY_LEN], *text = hs_reserve(FILE_MAX + 1);
     const char *path = m->wiring.state_file;
@@ -72,52 +68,52 @@ void state_file_load(struct hs_monitor *m)
 
 /* ---- writing ---- */
 
-static void start_save(struct hs_monitor *m)
+static bool write_text(void *monitor, struct hs_buffer *text)
 {
-    char header[HEADER_LEN];
-    struct hs_buffer text = {0};
-    write_header(m, m->uses_tls, header);
-    hs_buffer_puts(&text, header);
-    view_text(m->known, &text);
-    m->file.saved_at = m->now.mono;
-    if (!text.failed && hs_save_begin(&m->file.save, m->wiring.state_file, text.p, text.n, -1) == 0)
-        m->file.digest = m->known->digest;
-    hs_buffer_free(&text);
+    struct hs_monitor *m = monitor;
+    if (m->state != HS_MONITOR_FOLLOWING)
+        return false;
+    put_header(text, m);
+    view_text(m->known, text);
+    m->saved_digest = m->known->digest;
+    return true;
 }
 
-static void collect_save(struct hs_monitor *m)
+static void end_save(void *monitor, int err)
 {
-    struct state_file *f = &m->file;
-    int err;
-    if (!hs_save_collect(&f->save, &err))
+    struct hs_monitor *m = monitor;
+    if (err == 0)
         return;
-    f->error = -err;
-    if (f->error != 0) {
-        monitor_count(m, HS_MONITOR_SAVE_ERRORS);
-        f->digest = 0;
-    }
+    monitor_count(m, HS_MONITOR_SAVE_ERRORS);
+    m->saved_digest = 0;
 }
 
-static bool is_unsaved(const struct hs_monitor *m)
+void state_file_load(struct hs_monitor *m)
 {
-    return m->state == HS_MONITOR_FOLLOWING && m->file.digest != m->known->digest;
+    m->file = (struct hs_saved_file){.path = m->wiring.state_file,
+                                     .done_fd = -1,
+                                     .gap_ms = SAVE_GAP_MS,
+                                     .retry_ms = SAVE_GAP_MS,
+                                     .write = write_text,
+                                     .ended = end_save,
+                                     .ctx = m};
+    load(m);
+}
+
+static void mark_change(struct hs_monitor *m)
+{
+    if (m->state == HS_MONITOR_FOLLOWING && m->saved_digest != m->known->digest)
+        hs_saved_file_mark(&m->file, 0);
 }
 
 void state_file_step(struct hs_monitor *m)
 {
-    collect_save(m);
-    if (m->file.save == NULL && is_unsaved(m) && monitor_since(m, m->file.saved_at) >= SAVE_GAP_MS)
-        start_save(m);
+    mark_change(m);
+    hs_saved_file_step(&m->file, m->now.mono.ms);
 }
 
 void state_file_finish(struct hs_monitor *m)
 {
-    hs_mono until = {hs_clock().mono.ms + FINISH_MS};
-    hs_save_wait(m->file.save, until);
-    collect_save(m);
-    if (m->file.save == NULL && is_unsaved(m))
-        start_save(m);
-    hs_save_wait(m->file.save, until);
-    hs_save_release(m->file.save);
-    m->file.save = NULL;
+    mark_change(m);
+    hs_saved_file_finish(&m->file, m->deadline);
 }

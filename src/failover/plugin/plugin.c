@@ -46,17 +46,15 @@ static void finish(struct hs_server *s)
                   NULL);
 }
 
+/* Both threads save their files side by side. */
 static void join_threads(struct hs_server *s)
 {
-    (void)s;
-    if (monitor_thread.is_started) {
-        hs_monitor_stop(hs_failover.monitor);
-        hs_server_join_thread(&monitor_thread);
-    }
-    if (guard_thread.is_started) {
-        hs_guard_io_stop(hs_failover.guard);
-        hs_server_join_thread(&guard_thread);
-    }
+    if (monitor_thread.is_started)
+        hs_monitor_stop(hs_failover.monitor, s->deadline);
+    if (guard_thread.is_started)
+        hs_guard_io_stop(hs_failover.guard, s->deadline);
+    hs_server_join_thread(&monitor_thread);
+    hs_server_join_thread(&guard_thread);
 }
 
 static void seed_answered(const struct hs_server *s, const char *ip, uint16_t port)

@@ -2,7 +2,7 @@
  * read. */
 #include "registry_int.h"
 
-#include "hearsay/file.h"
+#include "hearsay/deadline.h"
 #include "hearsay/text_file.h"
 
 #include <errno.h>
@@ -13,8 +13,105 @@ enum {
     FILE_MODE = 0600, /* the headers of checks may hold credentials */
     RETRY_MS = 1000,
     TIMES_PAUSE_MS = 1000, /* between saves that only renew times; a crash loses that much */
-    STOP_WAIT_MS = 1000,
 };
+
+/* ---- writing ---- */
+
+static void end_save(void *file, int err)
+{
+    struct registry_file *f = file;
+    if (err != 0 && f->file.error == 0)
+        hs_log(HS_LOG_WARNING,
+               "Cannot save the registered services in '%s': %s. They stay in effect, and the "
+               "save is retried every second.",
+               f->path, strerror(-err));
+    atomic_store(err == 0 ? &f->saved : &f->lost, f->saving);
+    if (f->registry->conf.progress != NULL)
+        hs_wake_force(f->registry->conf.progress);
+}
+
+/* The caller holds the lock, also for the next function. */
+static void write_services(struct hs_registry *r, struct hs_buffer *text)
+{
+    bool had_format_2 = r->has_format_2;
+    r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
+    if (r->has_format_2 && !had_format_2)
+        hs_log(HS_LOG_WARNING,
+               "The file '%s' now takes format 2, which blocks a downgrade to hearsay 1.5. The "
+               "guide to upgrading lists the registrations that need this format.",
+               r->files[FILE_SERVICES].path);
+    hs_fields_clear(&r->scratch);
+    hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+    beats_put_results(&r->scratch, &r->beats);
+    if (hs_buffer_reserve(text, REGISTRY_TEXT_SIZE((size_t)r->registered.n)))
+        hs_buffer_advance(text, registry_text_write(hs_fields_of(&r->scratch), text->p));
+}
+
+static void write_reports(struct hs_registry *r, struct hs_buffer *text)
+{
+    hs_mono now = hs_clock().mono;
+    r->has_new_times = false;
+    r->times_at = now.ms + TIMES_PAUSE_MS;
+    if (hs_buffer_reserve(text, REPORTS_TEXT_SIZE))
+        hs_buffer_advance(
+            text, reports_text_write(&r->beats, r->drain_reason, now, hs_boot_now(), text->p));
+}
+
+static bool write_text(void *file, struct hs_buffer *text)
+{
+    struct registry_file *f = file;
+    struct hs_registry *r = f->registry;
+    hs_lock_take(r->lock);
+    (f == &r->files[FILE_SERVICES] ? write_services : write_reports)(r, text);
+    f->saving = r->changes_n;
+    hs_lock_release(r->lock);
+    return true;
+}
+
+int64_t hs_registry_save(struct hs_registry *r, int64_t now)
+{
+    hs_lock_take(r->lock);
+    for (enum file_kind kind = 0; kind < FILE_KINDS; kind++)
+        if (r->last_to_save[kind] > r->files[kind].saving)
+            hs_saved_file_mark(&r->files[kind].file, 0);
+    if (r->has_new_times)
+        hs_saved_file_mark(&r->files[FILE_REPORTS].file, r->times_at);
+    hs_lock_release(r->lock);
+    int64_t at = hs_saved_file_step(&r->files[FILE_REPORTS].file, now);
+    return hs_min(at, hs_saved_file_step(&r->files[FILE_SERVICES].file, now));
+}
+
+void hs_registry_finish_saves(struct hs_registry *r, hs_mono deadline)
+{
+    r->times_at = 0;
+    hs_lock_take(r->lock);
+    for (uint32_t i = 0; i < r->beats.n; i++) /* the wall clock may have stepped since the save */
+        r->has_new_times |= r->beats.v[i].ttl_ms != 0;
+    hs_lock_release(r->lock);
+    hs_registry_save(r, hs_clock().mono.ms); /* starts both saves side by side */
+    hs_saved_file_finish(&r->files[FILE_REPORTS].file, hs_deadline_part(deadline, 2));
+    hs_saved_file_finish(&r->files[FILE_SERVICES].file, deadline);
+}
+
+/* ---- the start ---- */
+
+static void init_file(struct hs_registry *r, enum file_kind kind, const char *stem)
+{
+    struct registry_file *f = &r->files[kind];
+    snprintf(f->path, sizeof(f->path), "%s.%s", stem,
+             kind == FILE_REPORTS ? "reports" : "services");
+    f->registry = r;
+    f->file = (struct hs_saved_file){
+        .path = f->path,
+        /* An outdated report could let a failed instance pass after a restart. */
+        .method = {.mode = FILE_MODE, .empties_on_failure = kind == FILE_REPORTS},
+        .done_fd = r->conf.work != NULL ? r->conf.work->fd : -1,
+        .retry_ms = RETRY_MS,
+        .write = write_text,
+        .ended = end_save,
+        .ctx = f,
+    };
+}
 
 static void restore_reports(struct hs_registry *r, const char *path)
 {
@@ -36,8 +133,8 @@ static void restore_reports(struct hs_registry *r, const char *path)
 bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, size_t why_n)
 {
     char *path = r->files[FILE_SERVICES].path, *text = hs_reserve(FILE_MAX + 1);
-    snprintf(path, sizeof(r->files[0].path), "%s.services", stem);
-    snprintf(r->files[FILE_REPORTS].path, sizeof(r->files[0].path), "%s.reports", stem);
+    init_file(r, FILE_SERVICES, stem);
+    init_file(r, FILE_REPORTS, stem);
     ssize_t n = text != NULL ? hs_file_load(path, text, FILE_MAX) : -ENOMEM;
     uint32_t line = 0;
     struct hs_buffer decoded = {0}; /* users may edit this file */
@@ -63,105 +160,4 @@ bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, siz
     registry_restore(r, hs_fields_of(&r->scratch));
     r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
     return true;
-}
-
-static void end_save(struct hs_registry *r, struct registry_file *f, int err, int64_t now)
-{
-    if (err != 0 && f->retry_at == 0)
-        hs_log(HS_LOG_WARNING,
-               "Cannot save the registered services in '%s': %s. They stay in effect, and the "
-               "save is retried every second.",
-               f->path, strerror(-err));
-    f->retry_at = err != 0 ? now + RETRY_MS : 0;
-    atomic_store(err == 0 ? &f->saved : &f->lost, f->saving);
-    if (r->conf.progress != NULL)
-        hs_wake_force(r->conf.progress);
-}
-
-/* The caller holds the lock, also for the next two functions. */
-static int64_t due_at(const struct hs_registry *r, enum file_kind kind)
-{
-    const struct registry_file *f = &r->files[kind];
-    if (f->path[0] == '\0' || f->save != NULL)
-        return INT64_MAX;
-    if (f->retry_at != 0 || r->last_to_save[kind] > atomic_load(&f->saved))
-        return f->retry_at;
-    return kind == FILE_REPORTS && r->has_new_times ? r->times_at : INT64_MAX;
-}
-
-static size_t write_services(struct hs_registry *r, char *text)
-{
-    bool had_format_2 = r->has_format_2;
-    r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
-    if (r->has_format_2 && !had_format_2)
-        hs_log(HS_LOG_WARNING,
-               "The file '%s' now takes format 2, which blocks a downgrade to hearsay 1.5. The "
-               "guide to upgrading lists the registrations that need this format.",
-               r->files[FILE_SERVICES].path);
-    hs_fields_clear(&r->scratch);
-    hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
-    beats_put_results(&r->scratch, &r->beats);
-    return registry_text_write(hs_fields_of(&r->scratch), text);
-}
-
-static size_t write_reports(struct hs_registry *r, char *text, int64_t now)
-{
-    r->has_new_times = false;
-    r->times_at = now + TIMES_PAUSE_MS;
-    return reports_text_write(&r->beats, r->drain_reason, hs_clock().mono, hs_boot_now(), text);
-}
-
-static int64_t advance(struct hs_registry *r, enum file_kind kind, int64_t now)
-{
-    struct registry_file *f = &r->files[kind];
-    int err;
-    if (f->save != NULL && hs_save_collect(&f->save, &err))
-        end_save(r, f, err, now);
-    hs_lock_take(r->lock);
-    int64_t at = due_at(r, kind);
-    if (now < at) {
-        hs_lock_release(r->lock);
-        return at;
-    }
-    char *text = hs_alloc_raw(kind == FILE_SERVICES ? REGISTRY_TEXT_SIZE((size_t)r->registered.n)
-                                                    : REPORTS_TEXT_SIZE);
-    size_t n = text == NULL            ? 0
-               : kind == FILE_SERVICES ? write_services(r, text)
-                                       : write_reports(r, text, now);
-    f->saving = r->changes_n;
-    hs_lock_release(r->lock);
-    if (text == NULL)
-        err = -ENOMEM;
-    else if (kind == FILE_SERVICES)
-        err = hs_save_begin_with_mode(&f->save, f->path, text, n, FILE_MODE, r->conf.work->fd);
-    else /* an outdated report could let a failed instance pass after a restart */
-        err = hs_save_begin_or_empty(&f->save, f->path, text, n, FILE_MODE, r->conf.work->fd);
-    hs_free(text);
-    if (err != 0)
-        end_save(r, f, err, now);
-    return err != 0 ? f->retry_at : INT64_MAX;
-}
-
-int64_t hs_registry_save(struct hs_registry *r, int64_t now)
-{
-    int64_t at = advance(r, FILE_REPORTS, now);
-    return hs_min(at, advance(r, FILE_SERVICES, now));
-}
-
-void hs_registry_finish_saves(struct hs_registry *r)
-{
-    hs_mono until = {hs_clock().mono.ms + STOP_WAIT_MS};
-    for (struct registry_file *f = r->files; f < r->files + FILE_KINDS; f++)
-        hs_save_wait(f->save, until);
-    r->times_at = 0;
-    hs_lock_take(r->lock);
-    for (uint32_t i = 0; i < r->beats.n; i++) /* the wall clock may have stepped since the save */
-        r->has_new_times |= r->beats.v[i].ttl_ms != 0;
-    hs_lock_release(r->lock);
-    hs_registry_save(r, hs_clock().mono.ms);
-    for (struct registry_file *f = r->files; f < r->files + FILE_KINDS; f++) {
-        hs_save_wait(f->save, until);
-        hs_save_release(f->save);
-        f->save = NULL;
-    }
 }

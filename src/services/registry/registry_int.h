@@ -4,6 +4,7 @@
 
 #include "hearsay/boot.h"
 #include "hearsay/registry.h"
+#include "hearsay/saved_file.h"
 
 #include <limits.h>
 #include <string.h>
@@ -37,10 +38,10 @@ const char *sections_check(const struct hs_field_buffer *all, struct composition
 enum file_kind { FILE_SERVICES, FILE_REPORTS, FILE_KINDS };
 
 struct registry_file {
-    char path[PATH_MAX + 16]; /* "" if nothing is saved */
-    struct hs_save *save;
-    uint64_t saving;              /* the last change in that save */
-    int64_t retry_at;             /* mono ms; 0 unless the last save has failed */
+    struct hs_saved_file file;
+    struct hs_registry *registry;
+    char path[PATH_MAX + 16];
+    uint64_t saving;              /* the last change in the latest save */
     _Atomic uint64_t saved, lost; /* the last changes whose save has succeeded, and has failed */
 };
 

@@ -34,7 +34,8 @@ static int save(const char *text)
     struct hs_save *s;
     eventfd_t rung;
     int err, done = eventfd(0, EFD_CLOEXEC);
-    ck_assert_int_eq(hs_save_begin(&s, path, text, strlen(text), done), 0);
+    ck_assert_int_eq(hs_save_begin(&s, path, text, strlen(text), (struct hs_save_method){0}, done),
+                     0);
     ck_assert_int_eq(eventfd_read(done, &rung), 0);
     ck_assert(hs_save_collect(&s, &err));
     ck_assert_ptr_null(s);

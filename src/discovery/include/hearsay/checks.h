@@ -35,8 +35,9 @@ bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms);
 void hs_checks_run(struct hs_checks *k);
 /* Call before a stop closes any port, because a check can depend on this process. Any thread. */
 void hs_checks_ignore_probes(struct hs_checks *k);
-/* Only a restart leaves the results to the next process. */
-void hs_checks_stop(struct hs_checks *k, bool restarts);
+/* Only a restart leaves the results to the next process. The thread waits for the disk at most
+ * until the deadline. */
+void hs_checks_stop(struct hs_checks *k, bool restarts, hs_mono deadline);
 /* Call from any thread, once the snapshot has another address of this node. */
 void hs_checks_moved(struct hs_checks *k);
 /* The checks whose last probe could not be sent. Any thread. */

@@ -54,7 +54,8 @@ void hs_consul_attach(struct hs_consul *s, const struct hs_consul_node *node);
 /* With consul-token-file, writes need this token from now on. */
 void hs_consul_set_token(struct hs_consul *s, const char *token);
 void hs_consul_run(struct hs_consul *s);
-void hs_consul_stop(struct hs_consul *s);
+/* The thread answers the requests that have arrived, at most until the deadline. */
+void hs_consul_stop(struct hs_consul *s, hs_mono deadline);
 /* After the thread has ended: closes the listening sockets and all connections. */
 void hs_consul_close(struct hs_consul *s);
 /* Describes the latest refused registration that still matters, or writes "". */

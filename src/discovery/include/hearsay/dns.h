@@ -41,7 +41,8 @@ int hs_dns_listen(struct hs_dns *d, int udp, int tcp);
 /* The number of threads that must call hs_dns_run(). Each call returns after hs_dns_stop(). */
 uint32_t hs_dns_threads(const struct hs_dns *d);
 void hs_dns_run(struct hs_dns *d);
-void hs_dns_stop(struct hs_dns *d);
+/* TCP clients that await a reply are served at most until the deadline. */
+void hs_dns_stop(struct hs_dns *d, hs_mono deadline);
 /* After the threads have ended: closes all sockets. The counters and the checkpoint stay usable. */
 void hs_dns_close(struct hs_dns *d);
 

@@ -50,7 +50,8 @@ struct hs_guard_io *hs_guard_io_create(const struct hs_guard_io_conf *conf);
 void hs_guard_io_destroy(struct hs_guard_io *p);
 /* Runs the guard thread until hs_guard_io_stop(). */
 void hs_guard_io_run(struct hs_guard_io *p);
-void hs_guard_io_stop(struct hs_guard_io *p);
+/* The thread waits for its last save at most until the deadline. */
+void hs_guard_io_stop(struct hs_guard_io *p, hs_mono deadline);
 /* Begins shutdown. Returns how many ms (under 1000) the other threads must keep running. */
 long hs_guard_io_leave(struct hs_guard_io *p);
 /* The monitored topology has changed: the guard thread reads the snapshot at once. */

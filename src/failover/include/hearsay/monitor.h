@@ -40,7 +40,8 @@ struct hs_monitor *hs_monitor_create(const struct hs_monitor_conf *conf);
 void hs_monitor_destroy(struct hs_monitor *m);
 /* Runs the monitor thread until hs_monitor_stop(). */
 void hs_monitor_run(struct hs_monitor *m);
-void hs_monitor_stop(struct hs_monitor *m);
+/* The thread waits for its last save at most until the deadline. */
+void hs_monitor_stop(struct hs_monitor *m, hs_mono deadline);
 /* Post this wake-up, instead of hs_events_wake(), after publishing this node's own snapshot. */
 struct hs_wake *hs_monitor_wake(struct hs_monitor *m);
 

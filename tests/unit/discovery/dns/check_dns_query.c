@@ -215,7 +215,7 @@ START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
         ssize_t n = recv(fds[i % CLIENTS], message, sizeof(message), 0);
         ck_assert(n > LDNS_HEADER_SIZE && LDNS_ANCOUNT(message) == 1 && message[n - 1] == i);
     }
-    hs_dns_stop(d);
+    hs_dns_stop(d, hs_clock().mono);
     for (uint32_t k = 0; k < hs_dns_threads(d); k++)
         pthread_join(threads[k], NULL);
     for (uint32_t k = 0; k < CLIENTS; k++)

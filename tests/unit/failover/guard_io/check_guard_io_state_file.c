@@ -16,6 +16,11 @@
 static const char state_file[] = "check_probe_state_file.guard";
 
 /* A pause is known by its number: who is away when the first one begins has to be behind it. */
+static void flush(struct hs_guard_io *p)
+{
+    guard_io_state_flush(p, (hs_mono){INT64_MAX});
+}
+
 START_TEST(a_pause_keeps_its_number_and_none_has_no_number)
 {
     static const struct {
@@ -96,10 +101,10 @@ START_TEST(the_end_of_a_pause_is_saved)
         hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
     ck_assert_ptr_nonnull(p);
     hs_guard_io_pause(p, 60, "why");
-    guard_io_state_flush(p);
+    flush(p);
     hs_guard_step(p->guard, &(struct hs_guard_event){.type = HS_GUARD_EV_TICK},
                   (hs_mono){hs_clock().mono.ms + 60000}, &actions);
-    guard_io_state_flush(p);
+    flush(p);
     hs_guard_io_destroy(p);
     ck_assert_int_gt(hs_file_read(state_file, text, sizeof(text) - 1), 0);
     ck_assert_msg(strstr(text, " 0 why\n") != NULL, "%s", text);
@@ -124,7 +129,7 @@ START_TEST(recent_elections_are_saved_again_with_the_time_that_is_left)
         ck_assert(e.v[0].blocked_ms > 400000 && e.v[0].blocked_ms <= 500000);
         unlink(state_file);
         hs_guard_io_pause(p, 60, "makes it save");
-        guard_io_state_flush(p);
+        flush(p);
         hs_guard_io_destroy(p);
     }
     unlink(state_file);
@@ -158,7 +163,7 @@ START_TEST(the_longest_list_of_damage_is_saved_again_whole)
         }
         unlink(state_file);
         hs_guard_io_pause(p, 60, "makes it save");
-        guard_io_state_flush(p);
+        flush(p);
         hs_guard_io_destroy(p);
     }
     unlink(state_file);
@@ -194,15 +199,15 @@ START_TEST(what_could_not_be_written_is_written_later)
     ck_assert_ptr_nonnull(p);
     p->now = hs_clock().mono.ms;
     hs_guard_io_pause(p, 60, "new kernels");
-    guard_io_state_flush(p);
+    flush(p);
     path[strlen(path) - strlen("/guard")] = '\0';
     ck_assert_int_eq(hs_guard_io_save_error(p), ENOENT);
     ck_assert_int_eq(mkdir(path, 0700), 0);
     path[strlen(path)] = '/';
-    guard_io_state_flush(p);
+    flush(p);
     ck_assert_int_ne(access(path, F_OK), 0); /* not at each look */
     p->now += 10000;
-    guard_io_state_flush(p);
+    flush(p);
     ck_assert_int_eq(access(path, F_OK), 0);
     hs_guard_io_destroy(p);
     unlink(path);
@@ -228,7 +233,7 @@ START_TEST(a_hung_disk_does_not_block_the_probe)
     guard_io_state_save(p);
     ck_assert_ptr_nonnull(p->save);
     int fd = open(fifo, O_RDONLY | O_CLOEXEC);
-    guard_io_state_flush(p);
+    flush(p);
     ck_assert_int_eq(hs_guard_io_save_error(p), ESPIPE); /* a FIFO has no offsets */
     hs_guard_io_destroy(p);
     close(fd);
