@@ -1,5 +1,6 @@
 /* blocking.c - the blocking client: a transport, and poll() with a deadline. */
 #include "hearsay/client.h"
+#include "hearsay/lookup.h"
 #include "hearsay/retry.h"
 
 #include <errno.h>
@@ -114,20 +115,12 @@ static int dial(struct hs_remote *r, const struct hs_remote_conf *conf, const ch
 
 static int dial_host(struct hs_remote *r, const struct hs_remote_conf *conf)
 {
-    struct addrinfo *found;
-    int code =
-        getaddrinfo(conf->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
+    struct hs_addresses found = hs_lookup_now(conf->host);
     int err = -ENXIO;
-    snprintf(r->error, sizeof(r->error), "%s", code != 0 ? gai_strerror(code) : "");
-    if (code != 0)
-        return err;
-    for (const struct addrinfo *a = found; a != NULL && err != 0 && err != -ECANCELED;
-         a = a->ai_next) {
-        char ip[NI_MAXHOST];
-        if (getnameinfo(a->ai_addr, a->ai_addrlen, ip, sizeof(ip), NULL, 0, NI_NUMERICHOST) == 0)
-            err = dial(r, conf, ip);
-    }
-    freeaddrinfo(found);
+    snprintf(r->error, sizeof(r->error), "%s", found.error != 0 ? gai_strerror(found.error) : "");
+    for (uint32_t i = 0; i < found.n && err != 0 && err != -ECANCELED; i++)
+        err = dial(r, conf, found.ips[i]);
+    hs_free(found.ips);
     return err;
 }
 

@@ -6,6 +6,7 @@
 
 #include "hearsay/client.h"
 #include "hearsay/host.h"
+#include "hearsay/lookup.h"
 
 enum {
     JOIN_SEEDS_MAX = HS_SEEDS_MAX, /* addresses asked in one round; further ones take turns */
@@ -115,6 +116,14 @@ void join_refuse(struct join_reports *r, struct hs_events *watch, const struct s
                  const struct seed *s);
 
 /* The thread's state. */
+struct join_name {
+    struct hs_lookup *lookup;   /* running, or NULL */
+    struct hs_addresses latest; /* sorted, IPv4 first */
+    uint32_t ipv4_n;
+    bool has_answer;
+    uint64_t first_ix[2]; /* where the share of each family starts */
+};
+
 struct join {
     struct daemon *d;
     struct join_asker asker;
@@ -125,7 +134,7 @@ struct join {
     struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
     struct hs_prng prng;
     struct join_reports reports;
-    struct lookup *lookups[HS_JOIN_MAX]; /* join_names.c, like the next field */
+    struct join_name names[HS_JOIN_MAX]; /* join_names.c, like the next field */
     int64_t shares_move_at;
     uint32_t seeds_n;
     struct seed seeds[JOIN_SEEDS_MAX];

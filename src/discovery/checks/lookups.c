@@ -6,149 +6,131 @@
  */
 #include "checks_int.h"
 
-#include <fcntl.h>
+#include "hearsay/job.h"
+#include "hearsay/lookup.h"
+
 #include <netdb.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 /* Half of them are for names whose check is gone. At the limit, a probe lacks resources. */
 enum { LOOKUPS_MAX = 2 * HS_CHECKS_MAX };
 
-struct lookup {
-    struct lookups *all;
-    atomic_bool is_running; /* meanwhile, the look-up's thread owns `result` and `addresses` */
-    uint32_t probes_n;
-    uint16_t result;
+struct query {
+    struct hs_job job;
+    int wake_fd;
     char name[HS_ENDPOINT_TEXT_LEN];
-    char *addresses; /* all of them, as CURLOPT_RESOLVE lists them, or NULL */
-    char *last;      /* of the last answer before this look-up, or NULL */
+    uint16_t result;
+    struct hs_buffer addresses; /* as CURLOPT_RESOLVE lists them */
+};
+
+struct lookup {
+    uint32_t probes_n;
+    struct query *latest;
+    struct query *answered; /* the last query with addresses before `latest`, or NULL */
 };
 
 struct lookups {
-    atomic_int holders; /* the checks and each running look-up; the last one frees the table */
-    int wake_fd;
     uint32_t n;
     struct lookup v[LOOKUPS_MAX];
 };
 
 void lookups_destroy(struct lookups *all)
 {
-    if (all == NULL || atomic_fetch_sub(&all->holders, 1) > 1)
-        return;
-    for (uint32_t i = 0; i < all->n; i++) {
-        hs_free(all->v[i].addresses);
-        hs_free(all->v[i].last);
+    for (uint32_t i = 0; all != NULL && i < all->n; i++) {
+        hs_job_release((struct hs_job *)all->v[i].latest);
+        hs_job_release((struct hs_job *)all->v[i].answered);
     }
-    close(all->wake_fd);
     hs_free(all);
 }
 
-static void put_addresses(struct lookup *l, const struct addrinfo *found)
+/* A shortage of descriptors looks like an unknown name, so the same thread tests for one at once.
+ */
+static void resolve(struct hs_job *job)
 {
-    char ip[INET6_ADDRSTRLEN];
-    size_t n = 0, size = 0;
-    for (const struct addrinfo *a = found; a != NULL; a = a->ai_next)
-        size += sizeof(ip) + sizeof(",[]");
-    if ((l->addresses = hs_alloc(size)) == NULL)
-        l->result = HS_CHECK_NO_RESOURCES;
-    for (; found != NULL && l->addresses != NULL; found = found->ai_next) {
-        if (getnameinfo(found->ai_addr, found->ai_addrlen, ip, sizeof(ip), NULL, 0,
-                        NI_NUMERICHOST) != 0 ||
-            strchr(ip, '%') != NULL)
-            continue;
-        n += (size_t)snprintf(l->addresses + n, size - n,
-                              found->ai_family == AF_INET6 ? "%s[%s]" : "%s%s", n > 0 ? "," : "",
-                              ip);
-        l->result = HS_CHECK_PASSED;
-    }
+    struct query *q = (struct query *)job;
+    struct hs_addresses found = hs_lookup_now(q->name);
+    for (uint32_t i = 0; i < found.n; i++)
+        if (strchr(found.ips[i], '%') == NULL)
+            hs_buffer_printf(&q->addresses, hs_lookup_is_ipv6(found.ips[i]) ? "%s[%s]" : "%s%s",
+                             q->addresses.n > 0 ? "," : "", found.ips[i]);
+    hs_free(found.ips);
+    if (q->addresses.failed || found.error == EAI_MEMORY ||
+        (found.error != 0 && sockets_result_of(0) == HS_CHECK_NO_RESOURCES))
+        q->result = HS_CHECK_NO_RESOURCES;
+    else if (found.error == EAI_AGAIN)
+        q->result = CHECK_UNSENT;
+    else
+        q->result = q->addresses.n > 0 ? HS_CHECK_PASSED : HS_CHECK_UNRESOLVED;
 }
 
-static void resolve(void *lookup)
+static void wake(struct hs_job *job)
 {
-    struct lookup *l = lookup;
-    struct lookups *all = l->all;
-    struct addrinfo *found = NULL;
-    int err = getaddrinfo(l->name, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
-    l->result = HS_CHECK_UNRESOLVED;
-    if (err == 0) {
-        put_addresses(l, found);
-        freeaddrinfo(found);
-    } else if (err == EAI_MEMORY || sockets_result_of(0) == HS_CHECK_NO_RESOURCES) {
-        l->result = HS_CHECK_NO_RESOURCES;
-    } else if (err == EAI_AGAIN) {
-        l->result = CHECK_UNSENT;
-    }
-    atomic_store(&l->is_running, false);
-    eventfd_write(all->wake_fd, 1);
-    lookups_destroy(all);
+    eventfd_write(((struct query *)job)->wake_fd, 1);
 }
 
-/* The threads may outlive the caller's descriptor. */
-static struct lookups *create(int wake_fd)
+static void free_addresses(struct hs_job *job)
 {
-    struct lookups *all = hs_reserve(sizeof(*all));
-    if (all == NULL || (all->wake_fd = fcntl(wake_fd, F_DUPFD_CLOEXEC, 0)) < 0) {
-        hs_free(all);
-        return NULL;
-    }
-    atomic_init(&all->holders, 1);
-    return all;
+    hs_buffer_free(&((struct query *)job)->addresses);
 }
 
-static struct lookup *begin(struct lookups *all, struct lookup *l, const char *name)
+static void replace(struct query **place, struct query *q)
 {
-    if (l->result == HS_CHECK_PASSED) {
-        hs_free(l->last);
-        l->last = l->addresses;
-    } else {
-        hs_free(l->addresses);
+    hs_job_release((struct hs_job *)*place);
+    *place = q;
+}
+
+static bool begin(struct lookup *l, const char *name, int wake_fd)
+{
+    struct query *q = hs_alloc(sizeof(*q)), *old = l->latest;
+    if (q == NULL)
+        return false;
+    q->job = (struct hs_job){
+        .name = "hs-check-name", .run = resolve, .notify = wake, .fini = free_addresses};
+    q->wake_fd = wake_fd;
+    snprintf(q->name, sizeof(q->name), "%s", name);
+    if (hs_job_start(&q->job) != 0)
+        return false;
+    if (old == NULL || strcasecmp(old->name, name) != 0 || old->result == HS_CHECK_UNRESOLVED) {
+        replace(&l->answered, NULL);
+    } else if (old->result == HS_CHECK_PASSED) {
+        replace(&l->answered, old);
+        l->latest = NULL;
     }
-    l->addresses = NULL;
-    if (strcasecmp(l->name, name) != 0 || l->result == HS_CHECK_UNRESOLVED) {
-        hs_free(l->last);
-        l->last = NULL;
-    }
-    l->result = HS_CHECK_NO_RESOURCES;
-    l->all = all;
-    snprintf(l->name, sizeof(l->name), "%s", name);
-    atomic_store(&l->is_running, true);
-    atomic_fetch_add(&all->holders, 1);
-    if (hs_thread_begin("hs-check-name", resolve, l) == 0) {
-        l->probes_n = 1;
-        return l;
-    }
-    atomic_fetch_sub(&all->holders, 1);
-    atomic_store(&l->is_running, false);
-    return NULL;
+    replace(&l->latest, q);
+    l->probes_n = 1;
+    return true;
 }
 
 struct lookup *lookups_join(struct lookups **all, const char *name, int wake_fd)
 {
     struct lookup *unused = NULL;
-    if (*all == NULL && (*all = create(wake_fd)) == NULL)
+    if (*all == NULL && (*all = hs_alloc(sizeof(**all))) == NULL)
         return NULL;
     for (struct lookup *l = (*all)->v; l < (*all)->v + (*all)->n; l++) {
-        bool is_running = atomic_load(&l->is_running);
-        if (strcasecmp(l->name, name) == 0) {
-            if (!is_running && l->probes_n == 0)
-                return begin(*all, l, name);
+        bool is_idle = l->probes_n == 0 && hs_job_is_done(&l->latest->job);
+        if (strcasecmp(l->latest->name, name) == 0) {
+            if (is_idle)
+                return begin(l, name, wake_fd) ? l : NULL;
             l->probes_n++;
             return l;
         }
-        unused = !is_running && l->probes_n == 0 ? l : unused;
+        unused = is_idle ? l : unused;
     }
     if ((*all)->n < LOOKUPS_MAX)
-        unused = &(*all)->v[(*all)->n++];
-    return unused != NULL ? begin(*all, unused, name) : NULL;
+        return begin(&(*all)->v[(*all)->n], name, wake_fd) ? &(*all)->v[(*all)->n++] : NULL;
+    return unused != NULL && begin(unused, name, wake_fd) ? unused : NULL;
 }
 
 uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses)
 {
-    uint16_t result = !atomic_load(&l->is_running) ? l->result
-                      : is_overdue                 ? CHECK_UNSENT
-                                                   : CHECK_RUNS;
-    *addresses = result == HS_CHECK_PASSED ? l->addresses : l->last;
-    return result == CHECK_UNSENT && l->last != NULL ? HS_CHECK_PASSED : result;
+    uint16_t result = hs_job_is_done(&l->latest->job) ? l->latest->result
+                      : is_overdue                    ? CHECK_UNSENT
+                                                      : CHECK_RUNS;
+    const struct query *source = result == HS_CHECK_PASSED ? l->latest
+                                 : result == CHECK_UNSENT  ? l->answered
+                                                           : NULL;
+    *addresses = source != NULL ? source->addresses.p : NULL;
+    return source != NULL ? HS_CHECK_PASSED : result;
 }
 
 void lookups_leave(struct lookup *l)

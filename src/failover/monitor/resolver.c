@@ -3,8 +3,6 @@
  */
 #include "resolver.h"
 
-#include "job.h"
-
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,13 +16,6 @@ struct name {
     enum name_state state;
     hs_mono used_at, resolved_at;
     struct addresses addresses;
-};
-
-struct lookup {
-    struct job job;
-    struct name *name; /* not for the job's thread */
-    char host[HS_HOST_LEN];
-    struct addresses found;
 };
 
 bool resolver_init(struct resolver *r, uint32_t names_max)
@@ -43,7 +34,7 @@ static void free_name(struct name *name)
 void resolver_fini(struct resolver *r)
 {
     for (uint32_t i = 0; i < RESOLVER_LOOKUPS_MAX; i++)
-        job_release((struct job *)r->lookups[i]);
+        hs_lookup_release(r->lookups[i].running);
     for (uint32_t i = 0; i < r->names_n; i++)
         free_name(r->names[i]);
     hs_free(r->names);
@@ -95,79 +86,54 @@ void resolver_get(struct resolver *r, const char *host, int64_t max_age_ms, hs_m
     }
 }
 
-/* Adds the list's first address of that family. Returns the rest of the list. */
-static const struct addrinfo *take_next(const struct addrinfo *list, int family,
-                                        struct addresses *out)
+/* Frees `found`, and returns its addresses with alternating families. */
+static struct addresses alternate(struct hs_addresses found)
 {
-    while (list != NULL && list->ai_family != family)
-        list = list->ai_next;
-    if (list == NULL)
-        return NULL;
-    out->n += getnameinfo(list->ai_addr, list->ai_addrlen, out->ips[out->n], HS_IP_LEN, NULL, 0,
-                          NI_NUMERICHOST) == 0;
-    return list->ai_next;
-}
-
-/* On the job's thread. */
-static void look_up(struct job *job)
-{
-    struct lookup *l = (struct lookup *)job;
-    struct addrinfo *list = NULL;
-    l->found.error =
-        getaddrinfo(l->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &list);
-    if (l->found.error != 0)
-        return;
-    size_t n = 0;
-    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
-        n++;
-    job->result = l->found.ips = hs_alloc(n * HS_IP_LEN);
-    if (job->result == NULL)
-        l->found.error = EAI_MEMORY;
-    for (const struct addrinfo *v4 = list, *v6 = list; job->result != NULL && n-- > 0;) {
-        v4 = take_next(v4, AF_INET, &l->found);
-        v6 = take_next(v6, AF_INET6, &l->found);
+    struct addresses out = {.error = found.error};
+    uint32_t next[2] = {0, 0};
+    if (found.n > 0 && (out.ips = hs_alloc((size_t)found.n * HS_IP_LEN)) == NULL)
+        out.error = EAI_MEMORY;
+    for (bool is_ipv6 = false; out.ips != NULL && out.n < found.n; is_ipv6 = !is_ipv6) {
+        uint32_t *i = &next[is_ipv6];
+        while (*i < found.n && hs_lookup_is_ipv6(found.ips[*i]) != is_ipv6)
+            ++*i;
+        if (*i < found.n)
+            snprintf(out.ips[out.n++], HS_IP_LEN, "%s", found.ips[(*i)++]);
     }
-    freeaddrinfo(list);
+    hs_free(found.ips);
+    return out;
 }
 
 /* True if the first address or the error changed. Round-robin DNS changes neither. */
-static bool adopt(struct lookup *l)
+static bool adopt(struct addresses *old, struct addresses found)
 {
-    struct addresses *old = &l->name->addresses, *found = &l->found;
-    bool is_changed = old->error != found->error;
-    old->error = found->error;
-    if (found->n == 0)
+    bool is_changed = old->error != found.error;
+    old->error = found.error;
+    if (found.n == 0)
         return is_changed;
-    for (uint32_t i = 1; old->n > 0 && i < found->n; i++) {
-        if (strcmp(found->ips[i], old->ips[0]) != 0)
+    for (uint32_t i = 1; old->n > 0 && i < found.n; i++) {
+        if (strcmp(found.ips[i], old->ips[0]) != 0)
             continue;
-        memcpy(found->ips[i], found->ips[0], HS_IP_LEN);
-        memcpy(found->ips[0], old->ips[0], HS_IP_LEN);
+        memcpy(found.ips[i], found.ips[0], HS_IP_LEN);
+        memcpy(found.ips[0], old->ips[0], HS_IP_LEN);
     }
-    is_changed = is_changed || old->n == 0 || strcmp(old->ips[0], found->ips[0]) != 0;
-    l->job.result = old->ips;
-    *old = *found;
+    is_changed = is_changed || old->n == 0 || strcmp(old->ips[0], found.ips[0]) != 0;
+    hs_free(old->ips);
+    *old = found;
     return is_changed;
 }
 
 /* Names take turns, so that names that hang cannot starve the others. */
-static struct lookup *start_next(struct resolver *r, hs_mono now)
+static struct lookup start_next(struct resolver *r, hs_mono now)
 {
     do {
         r->cursor = (r->cursor + 1) % r->names_n;
     } while (r->names[r->cursor]->state != NAME_WANTED);
     struct name *name = r->names[r->cursor];
-    struct lookup *l = hs_alloc(sizeof(*l));
+    struct lookup l = {hs_lookup_begin(name->host), name};
     r->wanted_n--;
-    name->state = NAME_CACHED;
+    name->state = l.running != NULL ? NAME_LOOKING : NAME_CACHED;
     name->resolved_at = now;
-    if (l == NULL)
-        return NULL;
-    l->name = name;
-    memcpy(l->host, name->host, sizeof(l->host));
-    if (!job_start(&l->job, "resolver", look_up))
-        return NULL;
-    name->state = NAME_LOOKING;
     return l;
 }
 
@@ -189,16 +155,15 @@ bool resolver_step(struct resolver *r, hs_mono now)
 {
     bool is_changed = false;
     for (uint32_t i = 0; i < RESOLVER_LOOKUPS_MAX; i++) {
-        struct lookup *l = r->lookups[i];
-        if (l != NULL && job_is_done(&l->job)) {
-            is_changed = adopt(l) || is_changed;
+        struct lookup *l = &r->lookups[i];
+        struct hs_addresses found;
+        if (hs_lookup_collect(&l->running, &found)) {
+            is_changed = adopt(&l->name->addresses, alternate(found)) || is_changed;
             l->name->state = NAME_CACHED;
             l->name->resolved_at = now;
-            job_release(&l->job);
-            r->lookups[i] = NULL;
         }
-        if (r->lookups[i] == NULL && r->wanted_n > 0)
-            r->lookups[i] = start_next(r, now);
+        if (l->running == NULL && r->wanted_n > 0)
+            *l = start_next(r, now);
     }
     if (hs_mono_since(now, r->swept_at) > UNUSED_MS)
         sweep(r, now);
@@ -209,6 +174,6 @@ bool resolver_is_busy(const struct resolver *r)
 {
     bool is_busy = r->wanted_n > 0;
     for (uint32_t i = 0; i < RESOLVER_LOOKUPS_MAX; i++)
-        is_busy = is_busy || r->lookups[i] != NULL;
+        is_busy = is_busy || r->lookups[i].running != NULL;
     return is_busy;
 }

@@ -7,6 +7,7 @@
 #define HEARSAY_MONITOR_RESOLVER_H
 
 #include "hearsay/conf.h"
+#include "hearsay/lookup.h"
 
 enum {
     RESOLVER_LOOKUPS_MAX = 8,  /* at one time; further names wait */
@@ -26,7 +27,10 @@ struct resolver {
     struct name **names; /* sorted */
     uint32_t names_n, names_max;
     uint32_t wanted_n, cursor;
-    struct lookup *lookups[RESOLVER_LOOKUPS_MAX];
+    struct lookup {
+        struct hs_lookup *running; /* or NULL */
+        struct name *name;
+    } lookups[RESOLVER_LOOKUPS_MAX];
     hs_mono swept_at;
 };
 
