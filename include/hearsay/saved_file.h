@@ -35,8 +35,8 @@ struct hs_saved_file {
 void hs_saved_file_mark(struct hs_saved_file *f, int64_t at);
 /* Returns when the next step is due, or INT64_MAX if only a mark or the end of a save needs one. */
 int64_t hs_saved_file_step(struct hs_saved_file *f, int64_t now);
-/* For the stop: saves a marked file without any delay, and waits for the disk until the deadline.
- * A save that still runs then is abandoned. */
+/* For the stop: saves a marked file at once, unless a retry is not due yet. Waits for the disk
+ * until the deadline, and then abandons the save. */
 void hs_saved_file_finish(struct hs_saved_file *f, hs_mono deadline);
 
 #endif

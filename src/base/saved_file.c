@@ -59,8 +59,10 @@ void hs_saved_file_finish(struct hs_saved_file *f, hs_mono deadline)
 {
     hs_save_wait(f->save, deadline);
     collect(f, hs_clock().mono.ms);
-    if (next_at(f) != INT64_MAX)
-        begin(f, hs_clock().mono.ms);
+    int64_t now = hs_clock().mono.ms;
+    bool awaits_retry = f->error != 0 && f->retry_ms > 0 && now < f->paused_until;
+    if (next_at(f) != INT64_MAX && !awaits_retry)
+        begin(f, now);
     hs_save_wait(f->save, deadline);
     collect(f, hs_clock().mono.ms);
     hs_save_release(f->save);

@@ -276,6 +276,23 @@ class Files(ConsulCase):
         self.wait(lambda: not is_open(DNS_PORT) and not is_open(CONSUL_PORT))
         self.assertNotIn("ready to exit", node.read_log())
 
+    def test_a_silent_peer_slow_clients_and_hung_saves_leave_time_for_the_checkpoint(self):
+        settings = ("--cluster-node-timeout", 60000, "--fleet-restart-grace", 5000)
+        node = self.registered(*settings, "--service", f"own {CONSUL_PORT} tcp")
+        peer = self.member(2, *settings, *join(node))
+        self.settle([node, peer])
+        self.becomes(lambda: list(node.api.health("own", "?passing")), ["own"])
+        self.wait(pathlib.Path(node.dir, "nodes.conf.results").exists)
+        for suffix in "results", "reports":  # opening a pipe blocks the save
+            os.mkfifo(os.path.join(node.dir, f"nodes.conf.{suffix}.tmp"))
+        peer.pause()
+        self.addCleanup(peer.resume)
+        for port in CONSUL_PORT, DNS_PORT:
+            self.enterContext(socket.create_connection((host(1), port))).sendall(b"G")
+        self.assertEqual(node.stop(signal.SIGUSR2), 0)
+        self.assertNotIn("has reached its deadline", node.read_log())
+        self.assertGreater(pathlib.Path(node.dir, "nodes.conf.checkpoint").stat().st_size, 0)
+
 
 if __name__ == "__main__":
     lib.main(needs_namespace=True)

@@ -308,7 +308,7 @@ void guard_io_state_load(struct hs_guard_io *p)
     load(p);
 }
 
-static void mark_change(struct hs_guard_io *p)
+void guard_io_state_save(struct hs_guard_io *p)
 {
     struct hs_guard_pause pause;
     struct saved content = current_content(p, &pause);
@@ -316,16 +316,11 @@ static void mark_change(struct hs_guard_io *p)
         content.memory != p->saved.memory || content.guards_n != p->saved.guards_n ||
         memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
         hs_saved_file_mark(&p->file, 0);
-}
-
-void guard_io_state_save(struct hs_guard_io *p)
-{
-    mark_change(p);
     hs_saved_file_step(&p->file, p->now);
 }
 
 void guard_io_state_flush(struct hs_guard_io *p, hs_mono deadline)
 {
-    mark_change(p);
+    guard_io_state_save(p);
     hs_saved_file_finish(&p->file, deadline);
 }

@@ -133,7 +133,7 @@ struct hs_monitor {
     uint64_t publications, topo_version, topo_digest;
     struct logged logged[LOGGED_MAX];
     struct hs_saved_file file;
-    uint64_t saved_digest; /* of the view in the last save; 0 after a failure */
+    uint64_t saved_digest; /* of the view in the last save */
 };
 
 static inline void monitor_count(struct hs_monitor *m, enum hs_monitor_counter counter)

@@ -85,7 +85,7 @@ static void end_save(void *monitor, int err)
     if (err == 0)
         return;
     monitor_count(m, HS_MONITOR_SAVE_ERRORS);
-    m->saved_digest = 0;
+    hs_saved_file_mark(&m->file, 0);
 }
 
 void state_file_load(struct hs_monitor *m)
@@ -93,7 +93,6 @@ void state_file_load(struct hs_monitor *m)
     m->file = (struct hs_saved_file){.path = m->wiring.state_file,
                                      .done_fd = -1,
                                      .gap_ms = SAVE_GAP_MS,
-                                     .retry_ms = SAVE_GAP_MS,
                                      .write = write_text,
                                      .ended = end_save,
                                      .ctx = m};

@@ -206,7 +206,7 @@ START_TEST(what_could_not_be_written_is_written_later)
     path[strlen(path)] = '/';
     flush(p);
     ck_assert_int_ne(access(path, F_OK), 0); /* not at each look */
-    p->now += 10000;
+    p->now = hs_clock().mono.ms + 10000;
     flush(p);
     ck_assert_int_eq(access(path, F_OK), 0);
     hs_guard_io_destroy(p);
@@ -231,7 +231,7 @@ START_TEST(a_hung_disk_does_not_block_the_probe)
     hs_guard_io_pause(p, 60, "new kernels");
     guard_io_state_save(p);
     guard_io_state_save(p);
-    ck_assert_ptr_nonnull(p->save);
+    ck_assert_ptr_nonnull(p->file.save);
     int fd = open(fifo, O_RDONLY | O_CLOEXEC);
     flush(p);
     ck_assert_int_eq(hs_guard_io_save_error(p), ESPIPE); /* a FIFO has no offsets */
