@@ -5,6 +5,8 @@
  */
 #include "sim_int.h"
 
+#include "hearsay/buffer.h"
+
 enum { HASHED_WHOLE = 4096 }; /* of longer frames, a word of every cache line */
 
 void trace_hash(struct hs_sim *s, uint64_t word)
@@ -43,28 +45,31 @@ static const char *const event_names[] = {
     [EV_SECURING] = "securing",
 };
 
-static int stamp(struct hs_sim *s)
+/* Begins s->line with the time. */
+static struct hs_buffer begin_line(struct hs_sim *s)
 {
-    return snprintf(s->line, sizeof(s->line), "%lld.%06lld ", (long long)(s->now / SECOND),
-                    (long long)(s->now % SECOND));
+    struct hs_buffer line = hs_buffer_fixed(s->line, sizeof(s->line));
+
+    hs_buffer_printf(&line, "%lld.%06lld ", (long long)(s->now / SECOND),
+                     (long long)(s->now % SECOND));
+    return line;
 }
 
 static void text_event(struct hs_sim *s, const struct event *e, const struct hs_view *v)
 {
-    size_t n = (size_t)stamp(s);
+    struct hs_buffer line = begin_line(s);
 
     if (v == NULL) {
-        snprintf(s->line + n, sizeof(s->line) - n, "%u %s %s%u", e->node, event_names[e->type],
-                 e->type != EV_UP ? ""
-                 : e->outbound    ? "to "
-                                  : "from ",
-                 e->type == EV_SAVED ? (unsigned)e->number : e->link.ix);
+        hs_buffer_printf(&line, "%u %s %s%u", e->node, event_names[e->type],
+                         e->type != EV_UP ? ""
+                         : e->outbound    ? "to "
+                                          : "from ",
+                         e->type == EV_SAVED ? (unsigned)e->number : e->link.ix);
         s->opts.trace(s->opts.sink_arg, s->line);
         return;
     }
-    n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, "%u <- %u ", e->node,
-                          (uint32_t)e->number);
-    hs_wire_text(v, s->line + n, sizeof(s->line) - n);
+    hs_buffer_printf(&line, "%u <- %u ", e->node, (uint32_t)e->number);
+    hs_wire_text(v, line.p + line.n, line.max - line.n);
     s->opts.trace(s->opts.sink_arg, s->line);
     for (uint32_t k = 0; k < v->gossip_n; k++) {
         memcpy(s->line, "    ", 4);
@@ -142,7 +147,6 @@ void trace_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     hs_sim_sink *sink = s->opts.trace != NULL ? s->opts.trace : s->opts.notes;
     static const struct hs_node_id none;
     uint32_t who = HS_NIL, other = HS_NIL;
-    size_t n;
 
     trace_hash(s, (uint64_t)a->note.what << 40 ^ (uint64_t)i << 20 ^ (uint64_t)a->note.number);
     if (sink == NULL)
@@ -150,28 +154,27 @@ void trace_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     who = memcmp(&a->note.id, &none, sizeof(none)) == 0 ? HS_NIL : ids_find(s, &a->note.id);
     if (a->note.other != HS_NIL)
         other = ids_find(s, hs_core_node_id(s->nodes[i].core, a->note.other));
-    n = (size_t)stamp(s);
-    n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, "%u %s", i, note_names[a->note.what]);
+    struct hs_buffer line = begin_line(s);
+    hs_buffer_printf(&line, "%u %s", i, note_names[a->note.what]);
     if (who != HS_NIL)
-        n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, " %u", who);
+        hs_buffer_printf(&line, " %u", who);
     if (other != HS_NIL)
-        n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, ", by %u", other);
+        hs_buffer_printf(&line, ", by %u", other);
     if (a->note.number != 0)
-        snprintf(s->line + n, sizeof(s->line) - n, " (%lld)", (long long)a->note.number);
+        hs_buffer_printf(&line, " (%lld)", (long long)a->note.number);
     sink(s->opts.sink_arg, s->line);
 }
 
 void trace_step(struct hs_sim *s, const char *text)
 {
     hs_sim_sink *sink = s->opts.trace != NULL ? s->opts.trace : s->opts.notes;
-    size_t n;
 
     trace_hash(s, (uint64_t)s->now);
     for (const char *c = text; *c != '\0'; c++)
         trace_hash(s, (uint8_t)*c);
     if (sink != NULL) {
-        n = (size_t)stamp(s);
-        snprintf(s->line + n, sizeof(s->line) - n, "-- %s", text);
+        struct hs_buffer line = begin_line(s);
+        hs_buffer_printf(&line, "-- %s", text);
         sink(s->opts.sink_arg, s->line);
     }
 }

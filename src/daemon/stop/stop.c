@@ -4,6 +4,7 @@
  * within its grace, so it takes at most four fifths of that grace, but may always take STOP_MIN_MS.
  *
  * A step that waits for peers or for a disk takes at most half of the remaining time (deadline.h).
+ * Each plug-in gets such a share as the deadline of its waits (plugins.c).
  * A step that waits for a thread needs no limit of its own: at the deadline, the thread 'stop' logs
  * the late step, closes the ports and ends the process.
  */

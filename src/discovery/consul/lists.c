@@ -1,6 +1,7 @@
 /* lists.c - the body of each read. A long list is written one element at a time. */
 #include "consul_int.h"
 
+#include "hearsay/buffer.h"
 #include "hearsay/selection.h"
 #include "hearsay/tags.h"
 
@@ -11,9 +12,7 @@ struct output {
     const struct source *from;
     struct hs_fields key;
     const char *name;
-    char *text;
-    size_t n, max;
-    struct hs_quota *quota;
+    struct hs_buffer text;
     bool is_near, has_element, has_failed;
 };
 
@@ -26,13 +25,9 @@ static void require(struct output *o, bool has_succeeded)
 static int append(const char *p, size_t n, void *output)
 {
     struct output *o = output;
-    require(o, !o->has_failed && hs_grow(&o->text, &o->max, o->n, o->n + n, o->quota));
-    if (o->has_failed)
-        return -1;
-    if (n > 0)
-        memcpy(o->text + o->n, p, n);
-    o->n += n;
-    return 0;
+    hs_buffer_put(&o->text, p, n);
+    require(o, !o->text.failed);
+    return o->has_failed ? -1 : 0;
 }
 
 /* Takes over the value, which is NULL after a failed allocation. */
@@ -308,7 +303,7 @@ static void put_local(struct output *o, const struct query *q, struct body *body
 struct body lists_render(const struct source *from, const struct query *q, struct hs_quota *quota)
 {
     struct output o = {.from = from,
-                       .quota = quota,
+                       .text.quota = quota,
                        .key = q->key,
                        .name = hs_fields_get(q->key, "name=", ""),
                        .is_near = hs_fields_number(q->key, "near=", 0) == 1};
@@ -320,8 +315,8 @@ struct body lists_render(const struct source *from, const struct query *q, struc
     else
         put(&o, value_of(&o, q->endpoint));
     if (o.has_failed)
-        hs_free(o.text);
-    body.text = o.has_failed ? NULL : o.text;
-    body.n = o.n;
+        hs_buffer_free(&o.text);
+    body.text = o.text.p;
+    body.n = o.text.n;
     return body;
 }

@@ -5,6 +5,8 @@
  */
 #include "sim_int.h"
 
+#include "hearsay/buffer.h"
+
 #include <stdarg.h>
 
 enum {
@@ -15,17 +17,17 @@ enum {
 void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
 {
     va_list ap;
-    size_t n;
 
     if (s->failed)
-        return; /* the first one is the one to look at */
+        return; /* later failures may only follow from the first */
     s->failed = s->stop = true;
-    n = (size_t)snprintf(s->error, sizeof(s->error), "at %lld.%03lld s, ",
-                         (long long)(s->now / SECOND), (long long)(s->now % SECOND / MS));
+    struct hs_buffer error = hs_buffer_fixed(s->error, sizeof(s->error));
+    hs_buffer_printf(&error, "at %lld.%03lld s, ", (long long)(s->now / SECOND),
+                     (long long)(s->now % SECOND / MS));
     if (i != HS_NIL)
-        n += (size_t)snprintf(s->error + n, sizeof(s->error) - n, "node %u: ", i);
+        hs_buffer_printf(&error, "node %u: ", i);
     va_start(ap, fmt);
-    vsnprintf(s->error + n, sizeof(s->error) - n, fmt, ap);
+    hs_buffer_vprintf(&error, fmt, ap);
     va_end(ap);
 }
 
