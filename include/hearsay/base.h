@@ -133,7 +133,7 @@ bool hs_port_parse(const char *s, size_t n, uint16_t *port);
  * every address passes through here before it is printed. Returns out. */
 const char *hs_redact(const char *text, char *out, size_t size);
 
-/* The password in a file's content: its only line, without a byte-order mark and the line end.
+/* The password in a file's decoded text: its only line, without the line end.
  * Returns NULL, or the cause. */
 const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]);
 /* Reads the file and applies hs_password_parse(). */
@@ -253,9 +253,6 @@ void hs_log_set_role(char role);
  * gets its own process group, default signal handling, no inherited descriptors, and only PATH in
  * its environment. Its standard streams are /dev/null, but output goes to `out` unless -1. */
 int hs_spawn(pid_t *pid, int out, const char *const argv[]);
-
-/* Runs task(arg) on a detached thread. Returns 0 or a negative errno. */
-int hs_thread_begin(const char *name, void (*task)(void *arg), void *arg);
 
 struct sockaddr_in6;
 /* Parses a numeric IPv4 or IPv6 address, with an optional scope (fe80::1%eth0). Returns the length
