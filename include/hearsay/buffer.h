@@ -37,8 +37,19 @@ static inline void hs_buffer_advance(struct hs_buffer *b, size_t n)
     b->p[b->n] = '\0';
 }
 
-/* p may be NULL if n is 0. */
-void hs_buffer_put(struct hs_buffer *b, const void *p, size_t n);
+/* The rare cases of hs_buffer_put(). */
+void hs_buffer_put_slowly(struct hs_buffer *b, const void *p, size_t n);
+
+/* p may be NULL if n is 0. Inline, because most pieces have a short, constant length. */
+static inline void hs_buffer_put(struct hs_buffer *b, const void *p, size_t n)
+{
+    if (n == 0 || n >= b->max - b->n || b->failed) {
+        hs_buffer_put_slowly(b, p, n);
+        return;
+    }
+    memcpy(b->p + b->n, p, n);
+    hs_buffer_advance(b, n);
+}
 
 static inline void hs_buffer_puts(struct hs_buffer *b, const char *text)
 {

@@ -25,7 +25,7 @@ bool hs_buffer_reserve(struct hs_buffer *b, size_t n)
     return !b->failed;
 }
 
-void hs_buffer_put(struct hs_buffer *b, const void *p, size_t n)
+void hs_buffer_put_slowly(struct hs_buffer *b, const void *p, size_t n)
 {
     if (b->failed || (!hs_buffer_reserve(b, n) && !b->is_fixed))
         return;

@@ -3,10 +3,7 @@
 
 static void put_char(struct hs_buffer *out, char c)
 {
-    if (!hs_buffer_reserve(out, 1))
-        return;
-    out->p[out->n] = c;
-    hs_buffer_advance(out, 1);
+    hs_buffer_put(out, &c, 1);
 }
 
 static void separate(struct hs_buffer *out)
