@@ -8,7 +8,9 @@ static void put_char(struct hs_buffer *out, char c)
 
 static void separate(struct hs_buffer *out)
 {
-    char last = out->n > 0 ? out->p[out->n - 1] : '[';
+    if (out->n == 0)
+        return;
+    char last = out->p[out->n - 1];
     if (last != ':' && last != '{' && last != '[' && last != ',' && last != '\n' && last != ' ')
         put_char(out, ',');
 }

@@ -21,6 +21,9 @@ from lib.fleet_case import join, my_id
 YEAR_S = 365 * 86400
 TTL = {"TTL": "10m", "Status": "passing"}
 
+# By default, ThreadSanitizer sleeps for a second at the exit, which a stop's deadline cuts short.
+os.environ["TSAN_OPTIONS"] = os.environ.get("TSAN_OPTIONS", "") + ":atexit_sleep_ms=0"
+
 
 def status(node):
     return str(node.call("HEARSAY", "STATUS"))
