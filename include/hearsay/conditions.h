@@ -22,7 +22,7 @@ struct hs_condition {
     struct hs_node_id other;      /* other, master; other_name is that node's */
     struct hs_node_id above;      /* above */
     char address[HS_IP_LEN + 16]; /* ip, other_address; address if there is no node */
-    char reason[128];             /* reason, error */
+    char reason[256];             /* reason, error */
     int64_t epoch;                /* epoch */
     int64_t value;                /* any other key */
 };
