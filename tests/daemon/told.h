@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+/* The first number. Further numbers follow it, and are 0 unless the file has them. */
 static inline const volatile int64_t *told_number(void)
 {
     const char *path = getenv("HS_TOLD");

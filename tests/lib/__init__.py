@@ -20,6 +20,7 @@ The fixtures build on those modules, and a test imports each fixture by its modu
     page_case       PageTest and PageCluster, the dashboard in a browser
     browser, exposition
                     a headless Chromium, and a parser of the metrics page
+    stored          the answers and clocks that belong to a release's state files
     interop         clusters with real Redis or Valkey servers
     guard           real servers with guards and agents
 """

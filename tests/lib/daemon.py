@@ -37,9 +37,9 @@ class Preload:
     def close(self):
         self.file.close()
 
-    def tell(self, number):
+    def tell(self, *numbers):
         self.file.seek(0)
-        self.file.write(struct.pack("q", number))
+        self.file.write(struct.pack(f"{len(numbers)}q", *numbers))
         self.file.flush()
 
 

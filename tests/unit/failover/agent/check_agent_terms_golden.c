@@ -1,8 +1,12 @@
-/* The lease file that release 1.2.1 wrote opens whole. */
+/* The lease files of every release open whole (tests/golden/README.txt). */
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "terms_file.h"
+
+#include <glob.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 START_TEST(a_file_of_format_1_keeps_its_server_term_and_grantors)
 {
@@ -22,11 +26,38 @@ START_TEST(a_file_of_format_1_keeps_its_server_term_and_grantors)
 }
 END_TEST
 
+START_TEST(the_file_of_a_replaced_master_keeps_its_terms_and_its_fence)
+{
+    glob_t found;
+    ck_assert_int_eq(
+        glob(HS_SOURCE_DIR "/tests/golden/state-*/fenced/*.lease-6379", 0, NULL, &found), 0);
+    ck_assert_uint_ge(found.gl_pathc, 7);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        struct hs_lease_saved saved;
+        const struct hs_node_id *g = saved.terms.grantors;
+        char text[1024], part[256];
+        FILE *file = fopen(found.gl_pathv[i], "r");
+        ck_assert_ptr_nonnull(fgets(text, sizeof(text), file));
+        fclose(file);
+        ck_assert(terms_file_read(found.gl_pathv[i], &saved));
+        ck_assert(saved.is_open && saved.is_fenced);
+        snprintf(part, sizeof(part), " %.40s %" PRIu64 " ", saved.server.hex, saved.term);
+        ck_assert_ptr_nonnull(strstr(text, part));
+        snprintf(part, sizeof(part), " %u %u %u %u %.40s %.40s %.40s %.40s ", saved.terms.lease_ms,
+                 saved.terms.reopen_ms, saved.terms.guards_n, saved.terms.witnesses_n, g[0].hex,
+                 g[1].hex, g[2].hex, g[3].hex);
+        ck_assert_ptr_nonnull(strstr(text, part));
+    }
+    globfree(&found);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("agent_terms_golden");
     TCase *t = tcase_create("terms");
     tcase_add_test(t, a_file_of_format_1_keeps_its_server_term_and_grantors);
+    tcase_add_test(t, the_file_of_a_replaced_master_keeps_its_terms_and_its_fence);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
