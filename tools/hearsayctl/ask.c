@@ -41,11 +41,8 @@ static int64_t replies_in(struct hs_reply result)
     return n;
 }
 
-/* Version 1.7 does not send this field. */
 static void json_unanswered(struct hs_reply list)
 {
-    if (list.type != HS_REPLY_ARRAY)
-        return;
     json_open("unanswered", '[');
     for (struct hs_reply name, count; shift_pair(&list, &name, &count);) {
         json_open(NULL, '{');

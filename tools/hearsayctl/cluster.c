@@ -6,11 +6,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum field { ID, IP, PORT, TLS_PORT, HOSTNAME, ZONE, ROLE, MASTER, STATE, EPOCH, SLOTS, FIELDS };
+enum field {
+    ID,
+    IP,
+    PORT,
+    TLS_PORT,
+    HOSTNAME,
+    ZONE,
+    ROLE,
+    MASTER,
+    STATE,
+    EPOCH,
+    SLOTS,
+    NAME,
+    BUS_PORT,
+    OFFSET,
+    REPLICATION,
+    LAG,
+    UNSTABLE,
+    RESTARTING,
+    FIELDS
+};
 
 static _Noreturn void reject(const struct server *s)
 {
-    die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY STATUS", s->address);
+    die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY STATUS, or its hearsayd is too old",
+        s->address);
 }
 
 /* A state that this version does not know is not a healthy one. */
@@ -20,24 +41,6 @@ static enum node_state parse_state(const struct hs_reply *name)
         if (hs_reply_equals(name, node_state_names[state]))
             return (enum node_state)state;
     return NODE_UNREACHABLE;
-}
-
-/* Releases up to 1.2.1 do not send these fields. */
-static void parse_optional_fields(struct node *n, struct hs_reply row)
-{
-    struct hs_reply name, bus_port, offset, replication, lag, unstable, restarting;
-    if (!hs_reply_shift(&row, &name) || !hs_reply_shift(&row, &bus_port) ||
-        !hs_reply_shift(&row, &offset))
-        return;
-    reply_copy(&name, n->name, sizeof(n->name));
-    n->bus_port = (uint16_t)bus_port.number;
-    n->offset = offset.number;
-    if (!hs_reply_shift(&row, &replication) || !hs_reply_shift(&row, &lag))
-        return;
-    reply_copy(&replication, n->replication, sizeof(n->replication));
-    n->lag = lag.number;
-    n->is_unstable = hs_reply_shift(&row, &unstable) && unstable.number != 0;
-    n->is_restarting = hs_reply_shift(&row, &restarting) && restarting.number != 0;
 }
 
 static void parse_node(struct node *n, const struct server *s, struct hs_reply row)
@@ -55,7 +58,13 @@ static void parse_node(struct node *n, const struct server *s, struct hs_reply r
     n->is_replica = hs_reply_equals(&f[ROLE], "replica");
     n->state = parse_state(&f[STATE]);
     n->epoch = f[EPOCH].number;
-    parse_optional_fields(n, row);
+    reply_copy(&f[NAME], n->name, sizeof(n->name));
+    n->bus_port = (uint16_t)f[BUS_PORT].number;
+    n->offset = f[OFFSET].number;
+    reply_copy(&f[REPLICATION], n->replication, sizeof(n->replication));
+    n->lag = f[LAG].number;
+    n->is_unstable = f[UNSTABLE].number != 0;
+    n->is_restarting = f[RESTARTING].number != 0;
     while (hs_reply_shift(&f[SLOTS], &first) && hs_reply_shift(&f[SLOTS], &last)) {
         if (first.number < 0 || first.number > last.number || last.number >= HS_SLOTS ||
             n->slots_n >= HS_SLOTS)

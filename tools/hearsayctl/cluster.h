@@ -51,10 +51,10 @@ struct cluster {
     enum cluster_state state;
     bool is_fleet, is_drained, lacks_list;
     char fleet[NAME_LEN];
-    char ip[HS_IP_LEN], ip_source[16]; /* of a fleet member; "" before version 1.5 */
-    char load_state[16];               /* "" before version 1.8 */
-    bool monitors, is_watch_only;      /* of the node that answered */
-    uint16_t own_port, own_bus_port;   /* on which that node listens; 0 if unknown */
+    char ip[HS_IP_LEN], ip_source[16]; /* of a fleet member */
+    char load_state[16];
+    bool monitors, is_watch_only;    /* of the node that answered */
+    uint16_t own_port, own_bus_port; /* on which that node listens; 0 if unknown */
     char hash[HASH_LEN];
     int64_t epoch, open_slots, known, handshakes, events_oldest, events_newest;
     struct {

@@ -151,7 +151,7 @@ enum exit_status run_forget(const struct options *o)
         return forget_member(&s, &c, o->node);
     if (c.report.peers_n == 0)
         die(EXIT_REFUSED,
-            "%s is not a guard of release 1.3 or later. To remove a failed member of its cluster, "
+            "%s is not a guard. To remove a failed member of its cluster, "
             "send it CLUSTER FORGET with the member's ID.",
             s.address);
     const struct peer *lost = peer_find(&c.report, o->node, true);

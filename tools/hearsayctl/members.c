@@ -29,11 +29,7 @@ static struct hs_reply ask(struct server *s, const struct options *o, struct sta
     }
     server_open(s, o, NULL, 0);
     *standing = standing_ask(s);
-    struct hs_reply reply = server_try(s, words, n);
-    if (o->state != NULL && strcmp(o->state, "unstable") == 0 &&
-        hs_reply_starts(&reply, "ERR the state must be"))
-        die(EXIT_CANNOT_ASK, "the hearsayd at %s is too old for --state unstable", s->address);
-    server_require_success(s, &reply);
+    struct hs_reply reply = server_call(s, words, n);
     for (uint32_t i = 0; i < o->tags_n; i++)
         free(keys[i]);
     if (reply.type != HS_REPLY_ARRAY || reply.number > UINT16_MAX)

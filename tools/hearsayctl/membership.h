@@ -19,8 +19,6 @@ void member_json(struct hs_reply reply, const char *const *fields, size_t fields
  * more words. Returns the number of words. */
 enum { SERVICES_WORDS_MAX = 3 + 2 * FILTERS_MAX + 2 + 1 + 2 };
 size_t services_request(const struct options *o, const char *words[SERVICES_WORDS_MAX]);
-/* Ends the program if the node does not know those filters. */
-void services_require_filters(const struct server *s, const struct hs_reply *reply);
 /* For one element of the reply to HEARSAY SERVICES. */
 bool instance_is_passing(struct hs_reply instance);
 void instance_json(struct hs_reply instance);

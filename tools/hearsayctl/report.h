@@ -29,7 +29,7 @@ struct failover {
 };
 
 struct report {
-    bool is_present; /* Redis, Valkey and hearsayd before 1.3 send none */
+    bool is_present; /* Redis and Valkey send none */
     enum hs_health_verdict verdict;
     char scope[WORD_LEN], summary[HS_HEALTH_TEXT_LEN];
     int64_t slots_served, bare_shards;

@@ -29,7 +29,6 @@ struct watcher {
     uint32_t connects_n; /* each attempt uses the next address */
     bool is_connected;
     bool is_waiting;            /* the user has been told that there is no list */
-    bool lacks_digests;         /* the node is older than UNLESS, and sends the list every time */
     char digest[32];            /* of `last` */
     char *last;                 /* the input of the last run, or NULL */
     int64_t retry_at, retry_ms; /* retry_ms is 0 if the last run succeeded */
@@ -62,28 +61,18 @@ static bool is_temporary(const struct hs_reply *reply)
 
 static int call(struct watcher *w, struct hs_reply *reply)
 {
-    struct hs_remote *r = &w->server.remote;
     const char *words[SERVICES_WORDS_MAX];
     size_t n = services_request(w->options, words);
-    if (!w->is_connected)
-        w->lacks_digests = false;
-    if (!w->lacks_digests) {
-        words[n] = "UNLESS";
-        words[n + 1] = w->digest;
-        int err = hs_remote_call(r, words, n + 2, reply);
-        w->lacks_digests = err == 0 && hs_reply_starts(reply, "ERR wrong number of arguments");
-        if (!w->lacks_digests)
-            return err;
-    }
-    w->digest[0] = '\0';
-    return hs_remote_call(r, words, n, reply);
+    words[n] = "UNLESS";
+    words[n + 1] = w->digest;
+    return hs_remote_call(&w->server.remote, words, n + 2, reply);
 }
 
 /* Leaves only the list in the reply. False if the reply has none, because nothing has changed. */
 static bool take_digest(struct watcher *w, struct hs_reply *reply)
 {
     struct hs_reply rest = *reply, digest;
-    if (w->lacks_digests || !hs_reply_shift(&rest, &digest))
+    if (!hs_reply_shift(&rest, &digest))
         return true;
     snprintf(w->digest, sizeof(w->digest), "%.*s", REPLY_TEXT(digest));
     return hs_reply_shift(&rest, reply) || w->last == NULL;
@@ -110,7 +99,6 @@ static bool ask(struct watcher *w, struct hs_reply *list)
         return false;
     }
     server_require_access(s, list);
-    services_require_filters(s, list);
     server_require_success(s, list);
     if (list->type != HS_REPLY_ARRAY)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY SERVICES", s->address);

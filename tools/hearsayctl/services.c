@@ -16,14 +16,11 @@ bool instance_is_passing(struct hs_reply instance)
     return hs_reply_equals(&state, "passing");
 }
 
-/* A node of version 1.4 has none of these fields. */
 static void definition_json(struct hs_reply instance)
 {
     struct hs_reply id = reply_field(instance, "instance"), meta = reply_field(instance, "meta");
     struct hs_reply tags = reply_field(instance, "service_tags"), key, value;
     char name[HS_INSTANCE_ID_SIZE];
-    if (id.n == 0)
-        return;
     json_text("instance", id.text, id.n);
     json_open("service_tags", '[');
     while (hs_reply_shift(&tags, &value))
@@ -45,8 +42,7 @@ static bool needs_details(struct hs_reply list)
         struct hs_reply id = reply_field(instance, "instance");
         struct hs_reply service = reply_field(instance, "service");
         reply_copy(&service, name, sizeof(name));
-        if (reply_field(instance, "service_tags").number > 0 ||
-            (id.n > 0 && !hs_reply_equals(&id, name)))
+        if (reply_field(instance, "service_tags").number > 0 || !hs_reply_equals(&id, name))
             return true;
     }
     return false;
@@ -197,13 +193,6 @@ size_t services_request(const struct options *o, const char *words[SERVICES_WORD
     return n;
 }
 
-void services_require_filters(const struct server *s, const struct hs_reply *reply)
-{
-    if (hs_reply_starts(reply, "ERR wrong number of arguments"))
-        die(EXIT_CANNOT_ASK, "the hearsayd at %s is too old for --tag, --state and --summary",
-            s->address);
-}
-
 enum exit_status run_services(const struct options *o)
 {
     const char *words[SERVICES_WORDS_MAX];
@@ -216,9 +205,7 @@ enum exit_status run_services(const struct options *o)
              s.address, outdated_n, outdated_n == 1 ? "" : "s");
     if (s.has_answered)
         s.remote.reply_ms += LONG_LIST_MS;
-    struct hs_reply list = server_try(&s, words, services_request(o, words));
-    services_require_filters(&s, &list);
-    server_require_success(&s, &list);
+    struct hs_reply list = server_call(&s, words, services_request(o, words));
     if (output_is_json()) {
         json_open(NULL, '{');
         json_bool("ok", true);

@@ -10,8 +10,8 @@ struct standing {
     char not_joined[HS_HEALTH_TEXT_LEN]; /* why the node is no member, or "" */
 };
 
-/* Call this before HEARSAY MEMBERS. A user who may only list the members, and a node before
- * release 1.5, give a standing without doubts. */
+/* Call this before HEARSAY MEMBERS. A user who may only list the members gets a standing
+ * without doubts. */
 struct standing standing_ask(struct server *s);
 /* Takes note of the warning in a reply to HEARSAY MEMBERS. */
 void standing_update(struct standing *standing, struct hs_reply members);

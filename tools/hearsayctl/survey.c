@@ -47,7 +47,7 @@ static void ask_host(struct server *s, struct node *n)
     if (HS_REMOTE_CALL(&s->remote, &members, "HEARSAY", "MEMBERS") != 0)
         die(EXIT_CANNOT_ASK, "%s did not answer HEARSAY MEMBERS", s->address);
     if (members.type != HS_REPLY_ARRAY || !hs_reply_shift(&members, &self))
-        return; /* an older release, or a user without that command */
+        return; /* a user without that command */
     struct hs_reply host = reply_field(reply_field(self, "tags"), HS_TOPO_HOST_TAG);
     if (host.n > 0)
         reply_copy(&host, n->host, sizeof(n->host));

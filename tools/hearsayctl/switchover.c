@@ -26,8 +26,6 @@ static void ask_guard(struct server *s, struct cluster *c, const struct options 
 {
     const char *to = o->to != NULL ? require_node(c, o->to)->id : NULL;
     const char *const words[] = {"HEARSAY", "GUARD", "SWITCHOVER", master->id, "TO", to};
-    if (to != NULL && c->guard.is_present && !c->report.is_present)
-        die(EXIT_REFUSED, "--to needs a guard of release 1.3 or later");
     s->remote.reply_ms += GUARD_MS;
     struct hs_reply reply = server_call(s, words, to != NULL ? 6 : 4);
     reply_copy(&reply, message, MESSAGE_LEN);

@@ -186,13 +186,11 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
         print_accusers(accusers, c);
 }
 
-/* Waits for the connection test. Servers before 1.9 refuse the word TEST. */
+/* Waits for the connection test. */
 static struct hs_reply ask(struct server *s, const char *name)
 {
     for (int polls = 0;; polls++) {
         struct hs_reply why = server_try(s, WORDS("HEARSAY", "WHY", name, "TEST"));
-        if (why.type == HS_REPLY_ERROR)
-            return server_try(s, WORDS("HEARSAY", "WHY", name));
         if (reply_field(why, "testing").number == 0 || polls == TEST_POLLS_MAX)
             return why;
         sleep_ms(TEST_POLL_MS);
