@@ -48,7 +48,6 @@ enum {
     HS_OFF_MESH = 2223,         /* hearsay only: enum hs_wire_mesh */
     HS_OFF_MEMBERS = 2224,      /* hearsay only: a hash of the member IDs, or 0 */
     HS_OFF_MODE = 2232,         /* hearsay only: enum hs_wire_mode */
-    /* Byte 2233 must stay 0: it announces the incompatible sparse mesh of version 1.2. */
     /* hearsay only, in a PUBLISH: its sequence number in a stream plus 1, or 0. */
     HS_OFF_PUBLISH_END = 2234,
     HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
@@ -144,8 +143,7 @@ enum hs_msg_type {
     HS_MSG_PUBLISHSHARD,
     HS_MSG_TYPES, /* the number of known types; unknown types are tolerated */
     /* Light frames that only hearsayd nodes exchange. */
-    HS_MSG_MESH = 0x6873,
-    HS_MSG_RELAY = 0x6874, /* sent by version 1.2; now only decoded */
+    HS_MSG_MESH = 0x6873, /* 0x6874 is reserved */
     HS_MSG_RUN = 0x6875,
     HS_MSG_TREE = 0x6876,
     HS_MSG_ASK = 0x6877,

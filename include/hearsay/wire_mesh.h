@@ -32,9 +32,6 @@ enum {
     HS_OFF_MESH_EPOCH = 32,
     HS_OFF_MESH_OFFSET = 40,
     HS_MESH_HDR_LEN = 48,
-    HS_OFF_RELAY_ID = 16,
-    HS_OFF_RELAY_NUMBER = 56,
-    HS_RELAY_HDR_LEN = 64,
     HS_MESH_BUCKETS = 512,
     HS_MESH_NODES = 64,       /* cluster size at which `cluster-mesh auto` turns sparse */
     HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */

@@ -6,8 +6,6 @@ import unittest
 
 import lib
 
-ONLY_DECODED = {"HS_MSG_RELAY"}
-
 
 def code(path):
     return re.sub(r"(?s)/\*.*?\*/", "", (lib.ROOT / path).read_text())
@@ -68,8 +66,7 @@ class Message(unittest.TestCase):
             with self.subTest(name):
                 self.assertRegex(code("src/format/wire/check.c"), rf"{name}\b")
                 self.assertIn(number, (lib.ROOT / "docs/internals/protocol.md").read_text())
-                if name not in ONLY_DECODED:
-                    self.assertRegex(code("src/gossip/core/recv.c"), rf"{name}\b")
+                self.assertRegex(code("src/gossip/core/recv.c"), rf"{name}\b")
 
 
 if __name__ == "__main__":

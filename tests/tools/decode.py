@@ -137,8 +137,6 @@ class Mesh(unittest.TestCase):
         items = [self.item(1, struct.pack(">Q", 4) + address + record),
                  self.item(2, struct.pack(">QBH40s", 4, 2, 30, b"")),
                  self.item(3, struct.pack(">I", 60)),
-                 self.item(4, struct.pack(">QB", 4, 1)),
-                 self.item(5, struct.pack(">QB40s", 9, 3, self.OTHER.encode())),
                  self.item(7, struct.pack(">QBI2s", 2, 0, 70000, b"\x05\x01")),
                  self.item(8, struct.pack(">QBI40s", 9, 1, 0, self.OTHER.encode())),
                  struct.pack(">HH", 77, 4)]
@@ -146,22 +144,14 @@ class Mesh(unittest.TestCase):
         status, out, _ = decode(frame, "--gossip")
         self.assertEqual((status, out.splitlines()), (0, [
             f"@0 type=mesh light len={len(frame)} flags=ask,neighbour hash=0000000000000abc "
-            "current_epoch=9 offset=0 items=8",
+            "current_epoch=9 offset=0 items=6",
             f"    item=member id={self.ONE} version=4 ip=10.0.0.? port=7000 pport=0 cport=17000 "
             "slaveof=- config_epoch=7 ask_epoch=0 slots_n=100",
             f"    item=status id={self.ONE} version=4 status=gone age_ms=30 judge=-",
             f"    item=forget id={self.ONE} ttl=60",
-            f"    item=report id={self.ONE} version=4 failing=1",
-            f"    item=vote id={self.ONE} epoch=9 hops=3 voter={self.OTHER}",
             f"    item=tally id={self.ONE} round=2 age_ms=70000 reports=3",
             f"    item=votes id={self.ONE} epoch=9 votes=1",
             "    item=77"]))
-
-    def test_a_relayed_message_names_its_publisher(self):
-        frame = self.light(0x6874, struct.pack(">40sQII", self.ONE.encode(), 3, 1, 2) + b"chi")
-        self.assertEqual(decode(frame)[:2], (0, (
-            f"@0 type=relay light len=75 publisher={self.ONE} number=3 channel_len=1 "
-            'message_len=2 channel="c" message="hi"\n')))
 
 
 class Malformed(unittest.TestCase):

@@ -70,47 +70,24 @@ static void put_fields(const struct hs_item *item)
     }
 }
 
-/* Only version 1.2 sends this item: an ID, a version, and whether the member is failing. */
-enum { ITEM_REPORT = 4, REPORT_LEN = HS_ID_LEN + 9 };
-
-static void put_report(const uint8_t *p)
-{
-    put_text("id", p, HS_ID_LEN);
-    printf(" version=%" PRIu64 " failing=%u", hs_get64(p + HS_ID_LEN), p[HS_ID_LEN + 8]);
-}
-
-/* Also from version 1.2: the candidate, an epoch, a hop count and the voter. */
-enum { ITEM_VOTE = 5, VOTE_LEN = REPORT_LEN + HS_ID_LEN };
-
-static void put_vote(const uint8_t *p)
-{
-    put_text("id", p, HS_ID_LEN);
-    printf(" epoch=%" PRIu64 " hops=%u", hs_get64(p + HS_ID_LEN), p[HS_ID_LEN + 8]);
-    put_text("voter", p + REPORT_LEN, HS_ID_LEN);
-}
-
 void decode_mesh_items(const struct hs_view *v)
 {
-    static const char *const names[] = {NULL,   "member",  "status", "forget", "report",
-                                        "vote", "summary", "tally",  "votes"};
+    static const char *const names[] = {
+        [HS_ITEM_MEMBER] = "member",      [HS_ITEM_STATUS] = "status", [HS_ITEM_FORGET] = "forget",
+        [HS_ITEM_SUMMARY] = "summary",    [HS_ITEM_TALLY] = "tally",   [HS_ITEM_VOTES] = "votes",
+        [HS_ITEM_TOMBSTONE] = "tombstone"};
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
     if (v->type != HS_MSG_MESH || (v->marks & HS_VIEW_LIGHT) == 0)
         return;
     while (hs_wire_item_next(v, &off, &item)) {
-        if (item.type >= HS_ITEM_MEMBER && item.type <= HS_ITEM_VOTES)
+        if (item.type < sizeof(names) / sizeof(names[0]) && names[item.type] != NULL)
             printf("    item=%s", names[item.type]);
-        else if (item.type == HS_ITEM_TOMBSTONE)
-            printf("    item=tombstone");
         else
             printf("    item=%u", item.type);
         if (item.id != NULL)
             put_fields(&item);
-        else if (item.type == ITEM_REPORT && item.data_len >= REPORT_LEN)
-            put_report(item.data);
-        else if (item.type == ITEM_VOTE && item.data_len >= VOTE_LEN)
-            put_vote(item.data);
         putchar('\n');
     }
 }

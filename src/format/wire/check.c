@@ -114,8 +114,7 @@ enum hs_wire_err hs_wire_check(const uint8_t *p, uint32_t len, struct hs_view *v
             return wire_tree_valid(v) ? HS_WIRE_OK : HS_WIRE_PAYLOAD;
         if (v->type == HS_MSG_ASK)
             return wire_ask_valid(v) ? HS_WIRE_OK : HS_WIRE_PAYLOAD;
-        bool has_body = wire_is_publish(v->type) || v->type == HS_MSG_RELAY;
-        return has_body ? check_publish(v) : HS_WIRE_LIGHT_TYPE;
+        return wire_is_publish(v->type) ? check_publish(v) : HS_WIRE_LIGHT_TYPE;
     }
     if (len < HS_HDR_LEN)
         return HS_WIRE_SHORT;

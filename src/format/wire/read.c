@@ -183,10 +183,9 @@ uint32_t hs_wire_read_body(const uint8_t *body, struct hs_publish *p)
 void hs_wire_publish(const struct hs_view *v, struct hs_publish *out)
 {
     const uint8_t *p = v->frame + wire_body_off(v);
-    bool is_relay = v->type == HS_MSG_RELAY && (v->marks & HS_VIEW_LIGHT) != 0;
 
     *out = (struct hs_publish){0};
-    if (!wire_is_publish(v->type) && !is_relay)
+    if (!wire_is_publish(v->type))
         return;
     hs_wire_read_body(p, out);
 }

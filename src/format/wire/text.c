@@ -57,14 +57,14 @@ static bool is_mesh(const struct hs_view *v, uint16_t type)
 
 static void put_type(struct text *t, const struct hs_view *v)
 {
-    static const char *const overlay_names[] = {"mesh", "relay", "run", "tree", "ask"};
+    static const char *const overlay_names[] = {"mesh", NULL, "run", "tree", "ask"};
     const char *name = hs_wire_type_name(v->type);
 
+    if (hs_wire_is_overlay(v->type) && (v->marks & HS_VIEW_LIGHT) != 0)
+        name = overlay_names[v->type - HS_MSG_MESH];
     field(t, "type");
     if (name)
         put_str(t, name);
-    else if (hs_wire_is_overlay(v->type) && (v->marks & HS_VIEW_LIGHT) != 0)
-        put_str(t, overlay_names[v->type - HS_MSG_MESH]);
     else
         put_num(t, v->type);
     if (v->marks & HS_VIEW_LIGHT)
@@ -163,10 +163,6 @@ static void put_body(struct text *t, const struct hs_view *v)
     const uint8_t *p = v->frame;
 
     if (wire_is_publish(v->type)) {
-        put_publish(t, v);
-    } else if (is_mesh(v, HS_MSG_RELAY)) {
-        field_id(t, "publisher", p + HS_OFF_RELAY_ID);
-        field_num(t, "number", hs_get64(p + HS_OFF_RELAY_NUMBER));
         put_publish(t, v);
     } else if (is_mesh(v, HS_MSG_MESH)) {
         put_mesh(t, v);

@@ -60,8 +60,7 @@ bool wire_record_valid(const uint8_t *record, uint32_t len);
 /* Where the publish body of this frame starts. */
 static inline uint32_t wire_body_off(const struct hs_view *v)
 {
-    bool light = (v->marks & HS_VIEW_LIGHT) != 0;
-    return light && v->type == HS_MSG_RELAY ? HS_RELAY_HDR_LEN : wire_publish_off(light);
+    return wire_publish_off((v->marks & HS_VIEW_LIGHT) != 0);
 }
 
 /* Equivalent to strnlen(). */

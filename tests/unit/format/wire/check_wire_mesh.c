@@ -139,26 +139,6 @@ START_TEST(an_unknown_item_is_skipped_unless_it_has_no_length)
 }
 END_TEST
 
-START_TEST(a_relay_of_version_1_2_names_its_publisher)
-{
-    const struct hs_publish sent = {BYTES("news"), BYTES("hello"), 4, 5};
-    uint32_t len = HS_RELAY_HDR_LEN + hs_wire_body_len(&sent);
-    struct hs_view v;
-    char text[256];
-
-    wire_put_light(frame, HS_MSG_RELAY, len);
-    memcpy(frame + HS_OFF_RELAY_ID, ID_A, HS_ID_LEN);
-    hs_put64(frame + HS_OFF_RELAY_NUMBER, 12);
-    wire_put_publish_body(frame + HS_RELAY_HDR_LEN, &sent);
-    ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
-    hs_wire_text(&v, text, sizeof(text));
-    ck_assert_str_eq(text, "type=relay light len=81 publisher=" ID_A " number=12 channel_len=4 "
-                           "message_len=5 channel=\"news\" message=\"hello\"");
-    for (uint32_t cut = HS_LIGHT_HDR_LEN; cut < len; cut++)
-        ck_assert_int_ne(wire_verdict(frame, cut, &v), HS_WIRE_OK);
-}
-END_TEST
-
 static const struct {
     uint8_t form;
     uint32_t len;
@@ -190,7 +170,6 @@ int main(void)
     tcase_add_loop_test(tc, a_shortened_item_is_refused, 0, ITEMS_N);
     tcase_add_test(tc, a_field_out_of_range_is_refused);
     tcase_add_test(tc, an_unknown_item_is_skipped_unless_it_has_no_length);
-    tcase_add_test(tc, a_relay_of_version_1_2_names_its_publisher);
     tcase_add_loop_test(tc, a_tally_is_a_bitmap_or_a_list_of_whole_ids, 0, 4);
     suite_add_tcase(s, tc);
     return hs_test_main(s);

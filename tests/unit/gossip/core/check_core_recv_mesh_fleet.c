@@ -93,24 +93,6 @@ START_TEST(a_node_without_the_mesh_joins_by_a_handshake)
 }
 END_TEST
 
-START_TEST(a_relay_frame_of_version_1_2_is_counted_and_not_delivered)
-{
-    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
-    uint8_t light[64];
-    uint32_t body_len = hs_wire_build_publish(light, HS_MSG_PUBLISH, &p, true) - HS_OFF_RELAY_ID;
-
-    start_with(1);
-    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){0}, HS_RELAY_HDR_LEN + body_len);
-    hs_put16(s.frame + HS_OFF_TYPE,
-             (uint16_t)(hs_get16(s.frame + HS_OFF_TYPE) + HS_MSG_RELAY - HS_MSG_MESH));
-    memcpy(s.frame + HS_OFF_RELAY_ID, id_of(1), HS_ID_LEN);
-    memcpy(s.frame + HS_RELAY_HDR_LEN, light + HS_OFF_RELAY_ID, body_len);
-    frame_arrives(peers[1].in, HS_RELAY_HDR_LEN + body_len);
-    ck_assert_uint_eq(COUNTER(unknown_type), 1);
-    ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 0);
-}
-END_TEST
-
 START_TEST(the_mesh_type_with_a_full_header_is_an_unknown_type)
 {
     start_with(1);
@@ -201,7 +183,6 @@ int main(void)
     tcase_add_test(t, a_sender_with_an_invalid_id_gets_no_heartbeat_reply);
     tcase_add_loop_test(t, a_monitor_gets_a_reply_only_to_an_anonymous_ping, 0, 2);
     tcase_add_test(t, a_node_without_the_mesh_joins_by_a_handshake);
-    tcase_add_test(t, a_relay_frame_of_version_1_2_is_counted_and_not_delivered);
     tcase_add_test(t, the_mesh_type_with_a_full_header_is_an_unknown_type);
     tcase_add_test(t, a_member_that_is_no_neighbour_gets_neither_the_table_nor_the_bans);
     tcase_add_test(t, after_a_ban_a_stub_returns_but_the_forgotten_record_does_not);
