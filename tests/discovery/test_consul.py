@@ -211,20 +211,13 @@ class Blocking(ConsulCase):
         self.assertEqual(content(one), seen[-1])
         self.becomes(lambda: content(two), seen[-1])
 
-    def test_an_index_of_version_1_5_hides_no_change_and_causes_no_busy_loop(self):
+    def test_the_current_index_plus_one_waits(self):
         node = self.agent(1)
         self.ready(node)
         index, _ = node.api.indexed("health/service/web")
-        old = (1790000000 << 21) + index % 2 ** 21
-        for current in old, index + 1:
-            start = time.monotonic()
-            node.api.get(f"health/service/web?wait=200ms&index={current}")
-            self.assertGreaterEqual(time.monotonic() - start, 0.2)
-        node.api.register(Name="web")
         start = time.monotonic()
-        for outdated in old, "3.7539020800000e%2B15", "3.75390208e+15":
-            self.assertEqual(len(node.api.get(f"health/service/web?index={outdated}")), 1)
-        self.assertGreaterEqual(time.monotonic() - start, 1)
+        node.api.get(f"health/service/web?wait=200ms&index={index + 1}")
+        self.assertGreaterEqual(time.monotonic() - start, 0.2)
 
     def test_a_member_without_a_list_answers_503(self):
         node = self.agent(2, "--service", "web", 1, "none", seed=1)

@@ -37,13 +37,13 @@ class Checks(ConsulCase):
             node.api.put(path, body)
             self.assertEqual(node.api.health("web"), {"web": [UP]})
 
-    def test_registrations_that_version_1_5_accepted_still_work(self):
+    def test_a_request_is_checked_less_strictly_than_a_file(self):
         node = self.agent(1)
         self.ready(node)
         probe = {"HTTP": f"https://{host(9)}/", "Interval": "1h"}
         for more in ({"Connect": {"SidecarService": {}}}, {"Weights": {"Passing": 1, "Other": 2}},
-                     {"EnableTagOverride": "false", "Kind": 0, "TaggedAddresses": {"lan": None}},
-                     {"Check": {**probe, "TLSSkipVerify": "true", "GRPC": False}},
+                     {"EnableTagOverride": "false", "TaggedAddresses": {"lan": None}},
+                     {"Check": {**probe, "TLSSkipVerify": "true"}},
                      {"Check": {**probe, "SuccessBeforePassing": "2", "FailuresBeforeCritical": -1,
                                 "FailuresBeforeWarning": 5}}):
             node.api.put("service/register?replace-existing-checks=maybe", {"Name": "web", **more})

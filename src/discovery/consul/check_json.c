@@ -48,8 +48,7 @@ static void put_request(const struct reader *r, json_t *check)
     }
 }
 
-/* A request's invalid threshold has no effect, because version 1.5 took any value. Returns the
- * threshold, or 0 for none. */
+/* In a request, an invalid threshold has no effect. Returns the threshold, or 0 for none. */
 static json_int_t put_threshold(const struct reader *r, json_t *check, const char *key,
                                 const char *field, json_int_t max)
 {

@@ -50,8 +50,7 @@ enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char
 /* ---- index.c ---- */
 
 enum { INDEX_HASH_BITS = 21 };
-#define INDEX_LIMIT INT64_C(100000000000000) /* only indexes of version 1.5 are this high */
-#define INDEX_ROUNDED UINT64_MAX             /* such an index that has lost its last digits */
+#define INDEX_LIMIT INT64_C(100000000000000) /* Lua prints 14 digits */
 
 /* The last change of all topics about one service, or of another topic. It outlives the topics, so
  * that a new topic gets no lower index. Subjects that share an entry only raise its stamp. */
@@ -204,7 +203,6 @@ struct topic {
     size_t body_n;
     uint32_t requests_n; /* that wait for it, or have waited and are not answered yet */
     unsigned status;
-    int64_t old_index_at_ms; /* mono: until then, an index of version 1.5 counts as repeated */
     struct query query;
     char key[];
 };

@@ -29,5 +29,5 @@ uint64_t index_next(struct last_index *last, uint64_t hash, hs_wall now)
 bool index_is_current(uint64_t asked, uint64_t current)
 {
     uint64_t difference = (asked - current) & HASH_MASK;
-    return asked != INDEX_ROUNDED && (difference == 0 || (difference == 1 && asked > current));
+    return difference == 0 || (difference == 1 && asked > current);
 }

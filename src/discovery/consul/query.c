@@ -105,22 +105,13 @@ static enum MHD_Result put_filter(void *filters, enum MHD_ValueKind kind, const 
     return MHD_YES;
 }
 
-/* Lua sends an index of version 1.5 as 3.7719e+15, and an unescaped '+' arrives as a blank. */
-static bool is_rounded(const char *index)
-{
-    const char *exponent = index + strspn(index, "0123456789.");
-    return exponent > index && (strcmp(exponent, "e+15") == 0 || strcmp(exponent, "e 15") == 0);
-}
-
 static bool read_blocking(struct MHD_Connection *c, struct query *q, struct refusal *r)
 {
     const char *index = parameter(c, "index"), *wait = parameter(c, "wait");
     int64_t us = 0;
     errno = 0;
     q->index = strtoull(index, NULL, 10);
-    if (is_rounded(index))
-        q->index = INDEX_ROUNDED;
-    else if (index[strspn(index, "0123456789")] != '\0' || errno != 0)
+    if (index[strspn(index, "0123456789")] != '\0' || errno != 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "'index' must be a number");
     if (wait[0] != '\0' && strcmp(wait, "0") != 0 && !hs_duration_parse(wait, 0, &us))
         return refuse(r, MHD_HTTP_BAD_REQUEST, "'wait' must be a duration such as 30s");

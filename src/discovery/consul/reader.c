@@ -109,8 +109,6 @@ json_t *reader_object(const struct reader *r, json_t *v)
 json_t *reader_get(const struct reader *r, json_t *object, const char *key, json_type type)
 {
     json_t *v = reader_find(object, key);
-    if (is_among(key, "Kind TaggedAddresses GRPC TLSServerName") && reader_is_empty(v))
-        return NULL; /* version 1.5 took an empty value of any type for these keys */
     v = type == JSON_OBJECT ? reader_object(r, v) : v;
     if (v == NULL || json_typeof(v) == type)
         return v;

@@ -33,7 +33,7 @@ const char *reader_text(const struct reader *r, json_t *object, const char *key)
 json_int_t reader_number(const struct reader *r, json_t *object, const char *key,
                          json_int_t otherwise);
 bool reader_flag(const struct reader *r, json_t *object, const char *key);
-/* The same for a flag of version 1.5, which took any other value in a request as false. */
+/* The same for a flag that counts as false in a request unless it is true. */
 bool reader_lax_flag(const struct reader *r, json_t *object, const char *key);
 /* In ms, rounded up. A number counts nanoseconds. */
 int64_t reader_duration(const struct reader *r, json_t *object, const char *key);

@@ -10,8 +10,7 @@
 enum {
     BODIES_MAX = 4 << 20, /* bytes in all unfinished writes */
     WRITE_WAIT_MS = 10000,
-    JITTER_PART = 16, /* as in Consul */
-    OLD_INDEX_PAUSE_MS = 1000,
+    JITTER_PART = 16,       /* as in Consul */
     RENDER_WAIT_MS = 60000, /* after which a request looks at its topic again */
 };
 
@@ -166,21 +165,6 @@ static bool can_answer(const struct hs_consul *s, enum endpoint endpoint,
            (has_own && (endpoint >= AGENT_SERVICES || view->topo->has_list));
 }
 
-/* How long a read of the topic waits; -1 for not at all. A client that never lowers its index keeps
- * sending an index of version 1.5, which is always outdated. Pauses keep it from spinning. */
-static int64_t wait_ms(const struct query *query, struct topic *t)
-{
-    int64_t now = hs_clock().mono.ms;
-    if (index_is_current(query->index, t->index))
-        return query->wait_ms;
-    if (query->index < INDEX_LIMIT)
-        return -1;
-    bool is_repeated = now < t->old_index_at_ms;
-    int64_t pause_ms = is_repeated ? hs_min(query->wait_ms, OLD_INDEX_PAUSE_MS) : -1;
-    t->old_index_at_ms = now + pause_ms + OLD_INDEX_PAUSE_MS;
-    return pause_ms;
-}
-
 /* With an index of 0, the request waits for its topic's rendering instead of a change. */
 static enum MHD_Result block(struct hs_consul *s, struct request *q, int64_t ms, uint64_t index)
 {
@@ -235,11 +219,11 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
         !topics_render(&s->topics, t, view, s->node.registry))
         return send_unavailable(q, HS_RENDER_NO_MEMORY);
     bool may_wait = may_block(s, q, query) && query->endpoint < STATUS_LEADER;
-    int64_t ms = may_wait ? wait_ms(query, t) : -1;
-    if (ms >= 0 && is_long && !is_current)
-        s->reviewed = 0; /* the last review may have seen the change, but not this request */
-    if (ms >= 0)
-        return block(s, q, ms, t->index);
+    if (may_wait && index_is_current(query->index, t->index)) {
+        if (is_long && !is_current)
+            s->reviewed = 0; /* the last review may have seen the change, but not this request */
+        return block(s, q, query->wait_ms, t->index);
+    }
     return t->response != NULL ? send_topic(s, q) : await_rendering(s, q);
 }
 

@@ -33,6 +33,8 @@ static void put_labels(const struct reader *r, json_t *service)
 
 static void put_tagged_addresses(const struct reader *r, json_t *service)
 {
+    if (reader_is_empty(reader_find(service, "TaggedAddresses")))
+        return; /* Consul accepts a name without an address too */
     json_t *all = reader_get(r, service, "TaggedAddresses", JSON_OBJECT);
     for (void *it = json_object_iter(all); it != NULL; it = json_object_iter_next(all, it)) {
         const char *name = json_object_iter_key(it);
