@@ -279,9 +279,6 @@ enum {
 /* Limits the unsent bytes of an accepted TCP socket to that size, and the receive buffer too if the
  * peer is near. Leaves other sockets alone. */
 void hs_socket_limit_client(int fd);
-/* Lets the kernel size the buffers again. A listener that version 1.9 has handed over has fixed
- * sizes, which accepted sockets would inherit. Has no effect before Linux 5.14. */
-void hs_socket_unlock_buffers(int fd);
 /* Lets the socket take `bytes` of output, as far as the kernel allows. Never shrinks the buffer. */
 void hs_socket_widen_output(int fd, int bytes);
 /* Makes connections start from a stable IPv6 address, also where temporary ones are preferred. */

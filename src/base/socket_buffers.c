@@ -57,11 +57,6 @@ void hs_socket_limit_client(int fd)
         fix_receive_buffer(fd);
 }
 
-void hs_socket_unlock_buffers(int fd)
-{
-    set(fd, SOL_SOCKET, SO_BUF_LOCK, 0);
-}
-
 /* net.core.wmem_max silently caps the size, and a capped size could shrink a buffer permanently. */
 static int send_buffer_allowed(int wanted)
 {
@@ -82,5 +77,5 @@ void hs_socket_widen_output(int fd, int bytes)
     if (size_of(fd, SO_SNDBUF) >= send_buffer_allowed(bytes))
         return;
     set_size(fd, SO_SNDBUF, bytes);
-    hs_socket_unlock_buffers(fd);
+    set(fd, SOL_SOCKET, SO_BUF_LOCK, 0); /* from Linux 5.14, the kernel sizes the buffer again */
 }

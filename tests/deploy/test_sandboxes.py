@@ -126,9 +126,6 @@ class Sandboxes(ConsulCase):
         self.use_a_fleet(**how)
         self.use_a_guard_and_an_agent(how, how)
 
-    def test_a_fleet_runs_under_the_profile_of_version_1_5(self):
-        self.use_a_fleet(**refusing("recvmmsg"))
-
     def test_the_units_allow_every_traced_call(self):
         traces = self.folder()
 
@@ -157,7 +154,7 @@ class Sandboxes(ConsulCase):
         self.assertEqual(node.stop(), 0)
 
     def test_a_refused_wait_or_receive_is_reported_and_does_not_spin(self):
-        for calls, task in ((("recvmmsg", "recvmsg"), "receive DNS queries over UDP"),
+        for calls, task in ((("recvmmsg",), "receive DNS queries over UDP"),
                             (("poll", "ppoll"), "wait with poll()")):
             node = self.node("--dns-port", DNS_PORT, "--metrics-port", HTTP_PORT,
                              **refusing(*calls)).start()

@@ -204,7 +204,6 @@ struct session {
     bool leaves;      /* it ended itself: closed behind what is being carried out */
     uint64_t free_in; /* one more than the conf_n in which it may do everything */
     bool is_guest;    /* of another host in protected mode: what a guard asks, no more */
-    bool is_guard;    /* it knows requirepass here: whatever else, it may ask that */
     void *plugin_states[HS_SUBCOMMANDS_MAX]; /* of hs_call_state() */
     bool is_replica, rdb_only; /* by REPLCONF: it replicates; it wants a file and no more */
     bool erred;                /* the command being carried out was answered with an error */

@@ -35,7 +35,6 @@ struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err)
         hs_free(m);
         return NULL;
     }
-    hs_socket_unlock_buffers(conf->fd);
     *err = listings_init(m) ? hs_socket_unblock(conf->fd) : -ENOMEM;
     if (*err < 0) {
         hs_renderer_destroy(m->renderer);

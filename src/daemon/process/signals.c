@@ -60,8 +60,8 @@ static void on_crash(int signal, siginfo_t *info, void *context)
         raise(signal);
 }
 
-/* Never runs, because the signal is blocked. The systemd unit looks for this handler, to tell this
- * process from an earlier version that SIGUSR2 would kill. */
+/* Never runs, because the signal is blocked. The systemd unit of 1.10.0 looks for this handler,
+ * and without it turns each restart into a leave. */
 static void on_restart(int signal)
 {
     (void)signal;

@@ -92,7 +92,6 @@ int hs_consul_listen(struct hs_consul *s, int fd)
     HS_ASSERT(s->listeners_n < HS_DNS_BIND_MAX);
     int *listener = &s->listeners[s->listeners_n++];
     *listener = fd;
-    hs_socket_unlock_buffers(fd);
     return watch(s, EPOLL_CTL_ADD, fd, EPOLLIN, listener) ? hs_socket_unblock(fd) : -errno;
 }
 

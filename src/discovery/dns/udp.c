@@ -21,7 +21,6 @@ struct datagram {
 };
 
 struct udp_batch {
-    bool is_refused; /* by a sandbox, so each batch has one query */
     struct mmsghdr queries[BATCH_MAX], replies[BATCH_MAX];
     struct datagram datagrams[BATCH_MAX];
     uint8_t reply_bytes[BATCH_MAX * REPLY_LOOPBACK_MAX]; /* without gaps, to touch few pages */
@@ -105,22 +104,11 @@ static void send_all(struct hs_dns *d, int fd, struct mmsghdr *replies, unsigned
 }
 
 /* Returns the number of queries, or a negative errno. With MSG_TRUNC, an oversized datagram shows
- * its whole length. The seccomp profile of version 1.5 refuses recvmmsg(). */
+ * its whole length. */
 static int receive(struct udp_batch *b, int fd)
 {
-    if (!b->is_refused) {
-        int n = recvmmsg(fd, b->queries, BATCH_MAX, MSG_DONTWAIT | MSG_TRUNC, NULL);
-        if (n >= 0 || (errno != EPERM && errno != EACCES && errno != ENOSYS))
-            return n >= 0 ? n : -errno;
-        b->is_refused = true;
-        hs_log(HS_LOG_NOTICE, "DNS: a sandbox refuses recvmmsg(), so queries are received one at a "
-                              "time. The current seccomp.json allows that call.");
-    }
-    ssize_t len = recvmsg(fd, &b->queries[0].msg_hdr, MSG_DONTWAIT | MSG_TRUNC);
-    if (len < 0)
-        return -errno;
-    b->queries[0].msg_len = (unsigned)len;
-    return 1;
+    int n = recvmmsg(fd, b->queries, BATCH_MAX, MSG_DONTWAIT | MSG_TRUNC, NULL);
+    return n >= 0 ? n : -errno;
 }
 
 void udp_run(struct hs_dns *d, const struct listener *l)

@@ -124,7 +124,6 @@ struct tracked {
     X(switches)           /* +switch-master */ \
     X(no_master_ms)       /* of all of them */ \
     X(conditions_refused) /* more than EVENTS_CONDITIONS_MAX */ \
-    X(no_memory)          /* looks that could not be taken: none needs memory, so 0 */ \
     X(lines_dropped)      /* log lines left out by their limit; the events were told */ \
     X(script_runs) \
     X(script_ok) \

@@ -7,24 +7,11 @@ static void authenticated(struct session *s)
     s->parser.limited = false;
 }
 
-/* Guards of older releases log in as "default" with requirepass. Restrictions on that user must
- * not lock them out. */
-static bool is_guard(const struct hs_conf *conf, const struct hs_arg *user,
-                     const struct hs_arg *password)
-{
-    return conf->guard != HS_GUARD_NO && conf->requirepass[0] != '\0' && user->n == 7 &&
-           memcmp(user->p, "default", 7) == 0 &&
-           commands_arg_equal_secret(password, conf->requirepass);
-}
-
 static bool login(struct call *c, const struct hs_arg *user, const struct hs_arg *password)
 {
-    bool may = commands_may_log_in(&c->view->conf, user, password);
-    bool guard = is_guard(&c->view->conf, user, password);
-    if (may || guard) {
+    if (commands_may_log_in(&c->view->conf, user, password)) {
         commands_set_user(c->s, user);
-        c->s->is_guest = !may;
-        c->s->is_guard = guard;
+        c->s->is_guest = false;
         authenticated(c->s);
         return true;
     }

@@ -72,7 +72,7 @@ static void put_nodes(struct hs_resp_sink *out, const struct report *r)
             put_node(out, r, i);
 }
 
-/* The monitor's problems alone, as hearsayctl 1.2 expects them. */
+/* The monitor's problems alone, which `hearsayctl status --json` shows as `warnings`. */
 static void put_problems(struct hs_resp_sink *out, const struct hs_monitor_status *m)
 {
     hs_resp_bulk_str(out, "problems");

@@ -113,11 +113,10 @@ static bool resolve(struct call *c)
 
 static bool needs_no_user(const struct call *c)
 {
-    bool is_peer = c->s->is_guest || c->s->is_guard;
     if ((c->cmd->flags & PLUGIN) == 0)
-        return is_peer && (c->cmd->flags & GUESTS) != 0;
+        return c->s->is_guest && (c->cmd->flags & GUESTS) != 0;
     enum hs_call_access access = commands_plugin_access(c->cmd, c->argv, c->argc);
-    return access == HS_CALL_SIGNED || (is_peer && access == HS_CALL_PEER);
+    return access == HS_CALL_SIGNED || (c->s->is_guest && access == HS_CALL_PEER);
 }
 
 static bool allowed(struct call *c)
@@ -125,13 +124,7 @@ static bool allowed(struct call *c)
     struct session *s = c->s;
     if (needs_no_user(c))
         return true;
-    if (s->is_guard && s->is_guest && (c->cmd->flags & NOAUTH) == 0) {
-        commands_acl_denied(c, COMMANDS_DENIED_CMD, NULL, commands_now_ms());
-        commands_error(s, "NOPERM requirepass is valid only for other guards here, because 'user "
-                          "default' overrides it. Use AUTH <user> <password>.");
-        return false;
-    }
-    if (s->is_guest && !s->is_guard) {
+    if (s->is_guest) {
         commands_error(
             c->s, "DENIED protected mode: without a password, other members may send only PING "
                   "and the requests of guards and agents. Set requirepass, or connect from "
@@ -200,8 +193,6 @@ void commands_reset(struct session *s, const struct hs_published *view)
     s->reply = REPLY_ON;
     s->sink.proto = 2;
     s->flags_proto = 2;
-    s->is_guest = s->is_guest && !s->is_guard;
-    s->is_guard = false;
     commands_plugins_forget(s);
     s->authenticated = commands_begins_authenticated(&view->conf);
     commands_set_user(s, &(struct hs_arg){.p = "default", .n = 7});

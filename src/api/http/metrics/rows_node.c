@@ -66,8 +66,6 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(WATCH, "hearsay_watch_events_total", "", "", "events", 0, "Events emitted."),
     COUNTER_OF(WATCH, "hearsay_watch_conditions_refused_total", "", "", "conditions_refused", 0,
                "Conditions not reported because 256 were already active."),
-    COUNTER_OF(WATCH, "hearsay_watch_no_memory_total", "", "", "no_memory", 0,
-               "Deprecated and always 0; kept for compatibility."),
     COUNTER_OF(WATCH, "hearsay_watch_lines_dropped_total", "", "", "lines_dropped", 0,
                "Log lines about events dropped by the rate limit. The events were still emitted."),
     COUNTER_OF(WATCH, "hearsay_watch_script_runs_total", "", "", "script_runs", 0,
