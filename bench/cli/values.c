@@ -47,18 +47,10 @@ bool values_time(const char *text, int64_t bare_us, uint32_t min_ms, uint32_t *t
     return true;
 }
 
-/* A bare number means milliseconds, as in the directive. Version 1.9 accepted times such as 1s,
- * so those still run, at the directive's limit. */
+/* A bare number means milliseconds, as in the directive. */
 bool values_linger(const char *text, uint32_t *to)
 {
     if (text[strspn(text, "0123456789")] == '\0')
         return values_range(text, 0, LINGER_MS_MAX, to);
-    if (!values_time(text, HS_US_PER_MS, 0, to))
-        return false;
-    if (*to > LINGER_MS_MAX) {
-        fprintf(stderr, "hearsay-bench: this run uses --broadcast-linger %dms, a member's limit.\n",
-                LINGER_MS_MAX);
-        *to = LINGER_MS_MAX;
-    }
-    return true;
+    return values_time(text, HS_US_PER_MS, 0, to) && *to <= LINGER_MS_MAX;
 }

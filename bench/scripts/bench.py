@@ -190,15 +190,12 @@ class Results:
         return "\n\n".join(filter(None, [table(head, rows), "\n".join(notes)]))
 
 
-def run_cases(cases: Sequence[Case], rounds_n: int, deadline: float, results: Results) -> None:
+def run_cases(cases: Sequence[Case], rounds_n: int, results: Results) -> None:
     """Prints the table, also after an interruption."""
     began = time.monotonic()
     try:
         for case in cases:
             for _ in range(rounds_n):
-                if time.monotonic() > deadline:
-                    print(f"No time for a round of {case.name}", flush=True)
-                    continue
                 results.run_round(case)
                 print(f"{time.monotonic() - began:5.0f} s  {case.name}", flush=True)
     finally:
@@ -214,14 +211,14 @@ def compare(args: argparse.Namespace, results: Results) -> None:
     cases = all_cases(results.sizes)
     require_known(args.names, [case.name for case in cases])
     run_cases([case for case in cases if case.name in args.names or not args.names], args.rounds,
-              time.monotonic() + args.seconds, results)
+              results)
 
 
 def report(args: argparse.Namespace, results: Results) -> None:
     cases = page_cases(results.sizes)
     require_known(args.names, [TABLE])
     published.split(args.page, TABLE)
-    run_cases(cases, args.rounds, time.monotonic() + args.seconds, results)
+    run_cases(cases, args.rounds, results)
     if not all(map(results.is_complete, cases)):
         raise Failure(f"a case of hearsayd is missing, so the table '{TABLE}' is unchanged")
     published.write_table(args.page, TABLE, results.text(cases))
@@ -247,8 +244,6 @@ def main() -> None:
     parser.add_argument("--peer", action="append", metavar="PROGRAM", help="a server to compare "
                         "with (default: redis-server, and Redis 8.8 and Valkey 9.1 in peers/)")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=float("inf"),
-                        help="start no round after this time (default: no limit)")
     parser.add_argument("--members", type=int, default=Sizes().members,
                         help="size of the idle clusters (default %(default)s)")
     parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,

@@ -4,6 +4,7 @@
 # may skip: needs nft
 # may skip: needs /usr/sbin/nats-server
 # may skip: needs /usr/sbin/gdnsd and dnsperf
+import argparse
 import pathlib
 import shutil
 import subprocess
@@ -97,12 +98,11 @@ class Program(unittest.TestCase):
             self.assertNotIn(missing, text)
         self.assertEqual(published.split(self.page, "servers")[1], "\nold\n")
 
-    def test_no_round_starts_after_the_time_limit_and_the_table_stays(self):
-        done = subprocess.run([*self.command, "--seconds", "0", "report"], text=True,
-                              capture_output=True, timeout=60, check=False)
-        self.assertEqual(done.stdout.count("No time for a round"),
-                         len(bench.page_cases(bench.TINY)))
-        self.assertEqual((done.returncode, self.page.read_text().count("\nold\n")), (1, 1))
+    def test_the_table_stays_if_a_case_is_missing(self):
+        results = bench.Results([], bench.TINY, self.page.with_name("log"))
+        with self.assertRaisesRegex(bench.Failure, "a case of hearsayd is missing"):
+            bench.report(argparse.Namespace(names=[], page=self.page, rounds=0), results)
+        self.assertEqual(published.split(self.page, "servers")[1], "\nold\n")
 
     def test_a_flood_without_a_reply_is_a_failure_and_not_a_cost_of_zero(self):
         flood = bench.all_cases(bench.TINY)[0]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """hearsayd beside Consul, in alternating rounds. Each side has three servers or seeds, and two
-further agents: one registers, and the other is queried. A second benchmark compares members without
-the API with those of the previous release. Prints one line of JSON per side and round."""
+further agents: one registers, and the other is queried. Prints one line of JSON per side and
+round."""
 import http.client
 import json
 import os
@@ -13,12 +13,10 @@ import statistics
 import time
 
 import lib
-from lib.discovery_case import HEARSAYD, HTTP_PORT, PORT, WEB_PORT, metric
 from real_consul import RealCase, host
 
 ROUNDS = int(os.environ.get("HS_ROUNDS", "3"))
 INSTANCES, CHANGES, REPLIES, WAITERS, IDLE_S = 100, 15, 200, 4000, 3
-FLEET, SETTLE_S, STEADY_S = 5, 15, 40
 PATH = "health/service/web"
 
 
@@ -123,46 +121,6 @@ class Benchmark(RealCase):
             self.measure("consul", [a.api for a in agents], [a.pid for a in agents])
             for agent in agents:
                 agent.kill()
-            self.doCleanups()
-
-    def fleet(self, first, program, check):
-        for i in range(first, first + FLEET):
-            self.web(i)
-            yield self.node("--fleet", "prod", "--join", f"{host(first)}:{PORT}",
-                            "--protected-mode", "no", "--bind-source-addr", host(i),
-                            "--metrics-port", HTTP_PORT, "--metrics-bind", host(i),
-                            *(["--service", "web", WEB_PORT, check] if check else []),
-                            address=host(i), port=PORT, program=(program,)).start()
-
-    def test_members_without_the_api(self):
-        """All fleets of a round run at the same time, so that they share the machine's noise."""
-        programs = {"previous": os.environ["HS_OTHER_HEARSAYD"], "current": HEARSAYD}
-        kinds = [(version, check) for check in (None, "tcp", "/") for version in programs]
-
-        def means(fleets, read):
-            return [statistics.mean(map(read, nodes)) for nodes in fleets]
-
-        def sent(node):
-            return metric(node, "hearsay_net_sent_bytes_total")
-
-        def cpu_us(node):
-            return 1e6 * cpu_s(node.process.pid)
-        for _ in range(ROUNDS):
-            fleets = [list(self.fleet(1 + FLEET * k, programs[version], check))
-                      for k, (version, check) in enumerate(kinds)]
-            for nodes in fleets:
-                self.settle(nodes)
-            time.sleep(SETTLE_S)
-            sent_before, cpu_before = means(fleets, sent), means(fleets, cpu_us)
-            time.sleep(STEADY_S)
-            cpu_after, sent_after = means(fleets, cpu_us), means(fleets, sent)
-            kib = means(fleets, lambda node: private_kib(node.process.pid))
-            for k, (version, check) in enumerate(kinds):
-                print(json.dumps({
-                    "version": version, "check": check, "private_kib": round(kib[k]),
-                    "cpu_us_per_s": round((cpu_after[k] - cpu_before[k]) / STEADY_S),
-                    "sent_bytes_per_s": round((sent_after[k] - sent_before[k]) / STEADY_S)}),
-                    flush=True)
             self.doCleanups()
 
 

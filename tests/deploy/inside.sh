@@ -309,22 +309,6 @@ a_member_that_cannot_start_holds_nobody_up() {
     rm /etc/hearsay/7382.conf
 }
 
-# A shell without a handler for SIGUSR2 stands for version 1.6.
-an_earlier_version_stops_cleanly() {
-    local dir=/run/systemd/system/hearsayd@old.service.d
-    mkdir -p $dir
-    printf '%s\n' '[Service]' Type=exec WatchdogSec=0 ExecStart= \
-        "ExecStart=/bin/sh -c 'trap \"touch \$\$STATE_DIRECTORY/ended; exit\" TERM; \\" \
-        "while :; do sleep 0.1; done'" >$dir/old.conf
-    systemctl daemon-reload
-    systemctl start hearsayd@old
-    sleep 1
-    systemctl restart hearsayd@old
-    claim "a restart sends SIGTERM to an earlier version" [ -e /var/lib/hearsay/old/ended ]
-    systemctl stop hearsayd@old
-    rm -r $dir
-}
-
 # dpkg leaves out what an administrator has deleted.
 an_upgrade_takes_what_it_finds() {
     rm /etc/hearsay/guard.conf
@@ -373,7 +357,6 @@ an_agent_runs
 a_fleet_member_runs
 a_fleet_member_restarts
 a_member_that_cannot_start_holds_nobody_up
-an_earlier_version_stops_cleanly
 an_upgrade_takes_what_it_finds
 it_goes
 a_keyless_member_survives_an_upgrade

@@ -2,7 +2,7 @@
 """Three containers with systemd follow the guides to the first hosts and to upgrades. Needs root.
 
 HS_DEBIAN is a Debian with systemd and the package's dependencies, and stays unchanged. HS_PACKAGE
-is this tree's package, and HS_OLD_PACKAGES has the packages to roll back to.
+is this tree's package, and HS_OLD_PACKAGE the previous release's package.
 """
 import os
 import pathlib
@@ -107,13 +107,10 @@ class Hosts(lib.Case):
     def test_three_hosts_form_a_fleet_roll_back_upgrade_and_leave(self):
         hosts = self.boot()
         self.form_the_fleet(hosts)
-        for host in hosts:  # the older releases lack this directive
-            host.run("echo zone-link-bbr no >> /etc/hearsay/fleet.conf")
-        for old in os.environ["HS_OLD_PACKAGES"].split():
-            for host in hosts:
-                host.offer(old, "old")
-            self.change_the_release(hosts, "Roll back", old)
-            self.change_the_release(hosts, "Steps", os.environ["HS_PACKAGE"])
+        for host in hosts:
+            host.offer(os.environ["HS_OLD_PACKAGE"], "old")
+        self.change_the_release(hosts, "Roll back", os.environ["HS_OLD_PACKAGE"])
+        self.change_the_release(hosts, "Steps", os.environ["HS_PACKAGE"])
         hosts[2].follow(block("first-hosts", "Undo"))
         hosts[0].follow(Block(
             "until hearsayctl -p 7380 members --state left | grep 10.0.0.3; do sleep 0.2; done\n"

@@ -310,9 +310,6 @@ class Dev(unittest.TestCase):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(f"'{args[1]}'", done.stderr)
 
-    def test_an_older_name_of_a_verb_is_still_known(self):
-        self.assertNotIn("no command", self.dev("guards").stderr)
-
     def test_help_names_every_verb(self):
         done = self.dev("help")
         for verb in ("up", "down", "test", "build", "deps", "fmt", "lint", "asan", "tsan", "fuzz",

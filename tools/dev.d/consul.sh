@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# consul: the Consul API against Consul itself, its real clients, and version 1.4.
+# consul: the Consul API against Consul itself, and its real clients.
 
 CONSUL_DIR=build/consul
 
@@ -12,22 +12,11 @@ consul_programs() {
     done
 }
 
-# The last release without the Consul API. The benchmark needs an optimised build.
-build_hearsayd_1_4() {
-    local dir=$CONSUL_DIR/$RELEASE_1_4
-    [ ! -x "$dir/build/hearsayd" ] || return 0
-    unpack_release "$RELEASE_1_4" "$dir"
-    cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF >/dev/null
-    cmake --build "$dir/build" --target hearsayd -- --quiet
-}
-
 verb_consul() {
     local file
     need_test
     build_to_try
     consul_programs consul
-    build_hearsayd_1_4
-    export HS_OTHER_HEARSAYD=$ROOT/$CONSUL_DIR/$RELEASE_1_4/build/hearsayd
     if [ "${1:-}" = bench ]; then
         /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
         return

@@ -6,8 +6,6 @@ BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps,nftables
 # A Debian to install into, kept for the next time as long as it is to hold the same.
 BASE=$PACKAGE_DIR/base-$(cksum <<<"$BASE_PACKAGES" | cut -d' ' -f1).tar
 BOOT_S=600
-CHART_RELEASE=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # 1.8.0, whose pods share one ConfigMap
-KEYLESS_RELEASE=25ee39537756cf7ab9d7b1cd392186186a80e4d2 # 1.10.0, whose fleets need no key
 LANDLOCK='landlock_create_ruleset landlock_add_rule landlock_restrict_self'
 # There is no address for the maintainer yet, nor a bug to close; and the units are
 # stopped by systemctl, since deb-systemd-invoke is debhelper's.
@@ -44,8 +42,8 @@ deploy_boot() {
     mkdir -p $root
     as_root tar -C $root -xf $BASE
     as_root cp tests/deploy/{inside,inside_upgrade,installed_fleet}.sh "$(the_package)" $root/opt/
-    previous_package $KEYLESS_RELEASE
-    as_root cp build/releases/$KEYLESS_RELEASE/build/hearsay_*.deb $root/opt/keyless.deb
+    previous_package
+    as_root cp "$PREVIOUS_TREE"/build/hearsay_*.deb $root/opt/keyless.deb
     # There is no network in the container, so what the package needs comes first.
     quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
         --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" ||
@@ -114,13 +112,13 @@ role_on_hosts() {
     local dir=$PACKAGE_DIR/hosts
     deploy_base
     as_root tests/deploy/hosts.sh unpack "$1" $BASE $dir
-    as_root env HS_ANSIBLE="${3:-}" HS_KEYLESS_TREE="$ROOT/build/releases/$KEYLESS_RELEASE" \
+    as_root env HS_ANSIBLE="${3:-}" HS_KEYLESS_TREE="$PREVIOUS_TREE" \
         unshare --net tests/deploy/hosts.sh "${2:-play}" "$1" $BASE $dir
 }
 
 deploy_hosts() {
     role_on_hosts "$(the_package)"
-    previous_package $KEYLESS_RELEASE
+    previous_package
     with_each_ansible role_on_hosts "$(the_package)" upgrade
 }
 
@@ -131,11 +129,8 @@ deploy_archive-hosts() {
 
 # The manual's first three hosts, and their rollbacks and upgrades, in containers with systemd.
 deploy_manual() {
-    local root=$PACKAGE_DIR/manual commit packages=()
-    for commit in "${ROLLBACK_RELEASES[@]}"; do
-        previous_package "$commit"
-        packages+=(build/releases/"$commit"/build/hearsay_*.deb)
-    done
+    local root=$PACKAGE_DIR/manual
+    previous_package
     deploy_base
     as_root rm -rf $root
     mkdir -p $root
@@ -144,8 +139,8 @@ deploy_manual() {
         --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" \
         ca-certificates bind9-dnsutils ||
         die "what the package depends on cannot be installed (above)"
-    as_root env HS_DEBIAN=$root HS_PACKAGE="$(the_package)" HS_OLD_PACKAGES="${packages[*]}" \
-        tests/docs/on_hosts.py
+    as_root env HS_DEBIAN=$root HS_PACKAGE="$(the_package)" \
+        HS_OLD_PACKAGE="$(echo "$PREVIOUS_TREE"/build/hearsay_*.deb)" tests/docs/on_hosts.py
 }
 
 # from_conda PROGRAM PACKAGE: puts conda-forge's build on PATH, unless the program is installed.
@@ -186,25 +181,21 @@ kubernetes_programs() {
 
 # The manual's commands on a local cluster. With HS_KUBE_IMAGE, on the current kubectl context.
 deploy_kubernetes() {
-    local dir=$ROOT/$PACKAGE_DIR/kubernetes previous=$ROOT/build/releases/$CHART_RELEASE
-    local variables=(HS_BUILD="$ROOT/$PACKAGE_DIR" HS_OPEN_TREE="$dir/open")
-    local keyless=$ROOT/build/releases/$KEYLESS_RELEASE
+    local dir=$ROOT/$PACKAGE_DIR/kubernetes
+    local variables=(HS_BUILD="$ROOT/$PACKAGE_DIR" HS_PREVIOUS_TREE="$PREVIOUS_TREE")
     helm_on_path
-    unpack_release "$RELEASE_1_5" "$dir/open"
+    previous_package
     if [ -n "${HS_KUBE_IMAGE:-}" ]; then
         env "${variables[@]}" tests/deploy/kubernetes/run.sh
         return
     fi
     need nftables iproute2 openssl
     kubernetes_programs "$dir"
-    previous_build $CHART_RELEASE
-    compile "$previous/build" hearsayctl
-    previous_package $KEYLESS_RELEASE
     [ -x "$dir/debian/usr/bin/apt-get" ] || quietly "$dir/debootstrap.log" \
         as_root debootstrap --variant=minbase "$(debian_release)" "$dir/debian" "$(debian_mirror)"
-    as_root tests/deploy/kubernetes/images.sh "$dir" "$(the_package)" "$previous" "$keyless"
-    as_root env "${variables[@]}" HS_PREVIOUS_TREE="$previous" HS_KEYLESS_TREE="$keyless" \
-        K8S_DIR="$dir" tests/deploy/kubernetes/cluster.sh with tests/deploy/kubernetes/run.sh
+    as_root tests/deploy/kubernetes/images.sh "$dir" "$(the_package)" "$PREVIOUS_TREE"
+    as_root env "${variables[@]}" K8S_DIR="$dir" \
+        tests/deploy/kubernetes/cluster.sh with tests/deploy/kubernetes/run.sh
 }
 
 # The role's syntax, and its configurations. Its fleet member must join the other deployments.

@@ -1,17 +1,12 @@
 # shellcheck shell=bash
-# previous: earlier releases and their tests, against this tree's programs.
+# previous: the previous release and its tests, against this tree's programs.
 
-PREVIOUS_RELEASE=b3dc1fe69bff493d06881504181ba991fff89b32 # update it after each release
-RELEASE_1_8=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # the last without connection tests
-RELEASE_1_7=38623ac95e12a6231295de8b53842d0aa49ca635 # the last without checkpoints
-RELEASE_1_6=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # the last without planned restarts
-RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
-RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
-ROLLBACK_RELEASES=("$PREVIOUS_RELEASE" "$RELEASE_1_8") # as in docs/guides/upgrading.md
+PREVIOUS_RELEASE=25ee39537756cf7ab9d7b1cd392186186a80e4d2 # update it after each release
+PREVIOUS_TREE=$ROOT/build/releases/$PREVIOUS_RELEASE
+PREVIOUS_HEARSAYD=$PREVIOUS_TREE/build/hearsayd
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
-# These compare with the old manual, change the variables of the old dashboard's script, or require
-# the limit of 16 distant clients with large buffers, which was a regression.
-PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install|distant_clients)|dashboard_fleet)$'
+# These compare with the old manual.
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install))$'
 # CI runs these. They read the replies and the output that a fleet's scripts depend on.
 PREVIOUS_QUICK=(ctl/test_members.py ctl/test_status.py discovery/test_services.py
     discovery/test_dns.py)
@@ -25,38 +20,40 @@ unpack_release() {
     git archive "$1" | tar -x -C "$2"
 }
 
-hearsayd_of() {
-    echo "$ROOT/build/releases/$1/build/hearsayd"
-}
-
-# previous_build [COMMIT]: without optimisation, which takes a quarter of the time.
+# Without optimisation, which takes a quarter of the time.
 # Without __OPTIMIZE__, every file compiles all functions of Concurrency Kit's headers.
 previous_build() {
-    local commit=${1:-$PREVIOUS_RELEASE}
-    local dir=build/releases/$commit
-    [ ! -x "$(hearsayd_of "$commit")" ] || return 0
-    unpack_release "$commit" "$dir"
+    local dir=$PREVIOUS_TREE
+    [ ! -x "$PREVIOUS_HEARSAYD" ] || return 0
+    unpack_release $PREVIOUS_RELEASE "$dir"
     quietly "$dir/configure.log" cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF \
         -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-O0 -D__OPTIMIZE__'
     compile "$dir/build" hearsayd
 }
 
-# previous_package COMMIT: the release's Debian package, in its build directory.
+# The release's Debian package, in its build directory.
 previous_package() {
-    local dir=build/releases/$1
+    local dir=$PREVIOUS_TREE
     ! compgen -G "$dir/build/hearsay_*.deb" >/dev/null || return 0
-    previous_build "$1"
+    previous_build
     quietly "$dir/configure.log" cmake "$dir/build" -DCMAKE_INSTALL_PREFIX=/usr
     compile "$dir/build" deploy
     (cd "$dir/build" && quietly cpack.log cpack -G DEB) || die "cpack failed (above)"
 }
 
-# previous_upgrade [COMMIT [TEST...]]
 previous_upgrade() {
-    local commit=${1:-$PREVIOUS_RELEASE}
-    previous_build "$commit"
-    tests/daemon/rolling_upgrade.py "$(hearsayd_of "$commit")" "${@:2}" ||
-        die "a fleet cannot be upgraded from the release $commit"
+    previous_build
+    tests/daemon/rolling_upgrade.py "$PREVIOUS_HEARSAYD" ||
+        die "a fleet cannot be upgraded from the previous release"
+}
+
+# What the previous release needs from this one, on the bus and between guards and agents.
+previous_peers() {
+    local file
+    previous_build
+    for file in tests/daemon/previous_peers.py tests/hosts/previous_agents.py; do
+        HS_OTHER_HEARSAYD=$PREVIOUS_HEARSAYD $file || die "$file has failed"
+    done
 }
 
 metric_names() {
@@ -68,10 +65,10 @@ metric_names() {
 unpack_previous_tests() {
     local page=docs/reference/metrics.md
     unpack_release $PREVIOUS_RELEASE "$1"
+    ! grep -q '^--- ' tests/previous.patch || patch -s -f -p1 -d "$1" <tests/previous.patch
     ! metric_names "$1/$page" | grep -vxFf <(metric_names $page) ||
         die "the metrics above were released, and no longer exist"
     cp $page "$1/$page" # the old tests require the page to list the new metrics too
-    ! grep -q '^--- ' tests/previous.patch || patch -s -f -p1 -d "$1" <tests/previous.patch
 }
 
 previous_replies() {
@@ -84,16 +81,10 @@ previous_replies() {
 }
 
 previous_fleets() {
-    local commit
-    for commit in $RELEASE_1_4 $RELEASE_1_5 $RELEASE_1_6 $RELEASE_1_7; do
-        previous_upgrade "$commit" RollingUpgrade
-    done
-    previous_upgrade $RELEASE_1_8
     previous_upgrade
-    for commit in $RELEASE_1_5 $PREVIOUS_RELEASE; do
-        HS_OTHER_HEARSAYD=$(hearsayd_of "$commit") tests/discovery/test_promises.py ||
-            die "a fleet with members of the release $commit gives wrong answers"
-    done
+    previous_peers
+    HS_OTHER_HEARSAYD=$PREVIOUS_HEARSAYD tests/discovery/test_promises.py ||
+        die "a fleet with members of the previous release gives wrong answers"
 }
 
 # With names, only the previous release's tests that match are run.

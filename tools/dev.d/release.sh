@@ -10,8 +10,8 @@ verb_soak() {
     need_test
     build_to_try
     compile build clock_skip heap_count
-    previous_build "$PREVIOUS_RELEASE"
-    HS_SECONDS=$((60 * minutes)) HS_OTHER_HEARSAYD=$(hearsayd_of "$PREVIOUS_RELEASE") \
+    previous_build
+    HS_SECONDS=$((60 * minutes)) HS_OTHER_HEARSAYD=$PREVIOUS_HEARSAYD \
         /usr/bin/python3 tests/discovery/soak.py
 }
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# images.sh DIRECTORY PACKAGE PREVIOUS_TREE KEYLESS_TREE - builds the local cluster's images without
+# images.sh DIRECTORY PACKAGE PREVIOUS_TREE - builds the local cluster's images without
 # Docker, from the minimal Debian in DIRECTORY/debian. hearsay:current follows the last stage of the
-# Dockerfile. hearsay:previous and hearsay:keyless have the programs and scripts of those trees.
+# Dockerfile. hearsay:previous has the programs and scripts of that tree.
 set -euo pipefail
-DIR=$1 PACKAGE=$2 PREVIOUS=$3 KEYLESS=$4 WORK=$1/layers
+DIR=$1 PACKAGE=$2 PREVIOUS=$3 WORK=$1/layers
 
 # instruction NAME: the arguments of that instruction in the Dockerfile's last stage.
 instruction() {
@@ -54,12 +54,8 @@ printf -v CONFIG '{"User":"%s","WorkingDir":"%s","Volumes":{"%s":{}},"Entrypoint
     "$(instruction VOLUME)" "$(instruction ENTRYPOINT)" "$(instruction CMD)" "$(instruction ENV)"
 image hearsay:current "$CONFIG" current
 
-older_image() { # older_image TAG TREE
-    install -Ds -t "$WORK/$1/usr/bin" "$2"/build/hearsay{d,ctl}
-    install -D -t "$WORK/$1/usr/share/hearsay" \
-        "$2"/deploy/kubernetes/{hand-over,meet-peers,reload-keys}
-    image "hearsay:$1" "$CONFIG" current "$1"
-}
-older_image previous "$PREVIOUS"
-older_image keyless "$KEYLESS"
+install -Ds -t "$WORK/previous/usr/bin" "$PREVIOUS"/build/hearsay{d,ctl}
+install -D -t "$WORK/previous/usr/share/hearsay" \
+    "$PREVIOUS"/deploy/kubernetes/{hand-over,meet-peers,reload-keys}
+image hearsay:previous "$CONFIG" current previous
 rm -r "$WORK"

@@ -2,9 +2,9 @@
 # run.sh [SCENARIO...] - runs the manual's commands on the current kubectl context, while a client
 # checks every answer. Each scenario has a namespace of its own.
 #
-# HS_BUILD has hearsayctl. HS_OPEN_TREE, HS_PREVIOUS_TREE and HS_KEYLESS_TREE have the sources of
-# 1.5, 1.8.0 and 1.10.0. HS_KUBE_IMAGE names the image, as REPOSITORY:TAG, for a cluster that is
-# not cluster.sh's. The nodes, CoreDNS and the StorageClasses of such a cluster are left alone.
+# HS_BUILD has hearsayctl, and HS_PREVIOUS_TREE the sources of the previous release. HS_KUBE_IMAGE
+# names the image, as REPOSITORY:TAG, for a cluster that is not cluster.sh's. The nodes, CoreDNS and
+# the StorageClasses of such a cluster are left alone.
 set -euo pipefail
 HERE=$(dirname "$(realpath "$0")") IMAGE=${HS_KUBE_IMAGE:-hearsay:current}
 ROOT=$(realpath "$HERE/../../..") PATH=${HS_BUILD:?}:$PATH
@@ -111,8 +111,7 @@ judge_answers() {
     kubectl logs client | tail -n +$((JUDGED + 1)) >answers
     cut -d ' ' -f 2- answers | sort | uniq -c
     [ -s answers ] || fail "the client has asked nothing"
-    ! grep -v -e " $ANSWER\$" -e 'slots unanswered: ' answers || fail "wrong answers (above)"
-    (($(grep -c unanswered answers) <= ${1:-0})) || fail "$(grep unanswered answers)"
+    ! grep -v " $ANSWER\$" answers || fail "wrong or missing answers (above)"
     JUDGED=$((JUDGED + $(wc -l <answers)))
 }
 

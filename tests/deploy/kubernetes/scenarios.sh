@@ -131,12 +131,12 @@ upgrade_to() {
     says "$found" anonymous "$2-0" cluster saveconfig
 }
 
-# The releases of 1.5 gave every pod every command.
+# An open release gives every pod every command.
 scenario_access() {
     local password old=(open/chart --set "replicas=0,image.tag=${IMAGE##*:}")
-    copy_chart "${HS_OPEN_TREE:?}" open "$IMAGE"
-    helm install old "${old[@]}"
-    refused 'anonymousAdmin=true' helm upgrade old "$CHART" --reuse-values
+    copy_chart "${HS_PREVIOUS_TREE:?}" open "$IMAGE"
+    helm install old "${old[@]}" --set anonymousAdmin=true
+    refused 'anonymousAdmin=true' helm upgrade old "$CHART" --reset-values
     upgrade_to open old --reuse-values --set anonymousAdmin=true,clientAllow=private
     password=$(token old)
     refused 'anonymousAdmin=true' helm upgrade old "$CHART" --reset-values
@@ -146,12 +146,13 @@ scenario_access() {
     upgrade_to closed old --set clientAllow=private
     upgrade_to closed old --reset-values
     [ "$(token old)" = "$password" ] || fail "the password has changed"
-    helm install guards "${old[@]}" --set guard.monitor=127.0.0.1:1
+    helm install guards "${old[@]}" --set guard.monitor=127.0.0.1:1,anonymousAdmin=true
     refused 'anonymousAdmin=true' helm upgrade guards "$CHART" --set guard.monitor=127.0.0.1:1
     upgrade_to open guards --set guard.monitor=127.0.0.1:1,anonymousAdmin=true,clientAllow=private
     helm install own "${old[@]}" --set 'extraConfig=requirepass chosen'
-    refused 'add: --set clientAllow=any[[:space:]]+To' helm upgrade own "$CHART" --reuse-values
-    upgrade_to closed own --reuse-values --set clientAllow=private
+    refused 'add: --set clientAllow=any[[:space:]]+To' \
+        helm upgrade own "$CHART" --reset-then-reuse-values
+    upgrade_to closed own --reset-then-reuse-values --set clientAllow=private
     says NOAUTH anonymous own-0 hearsay members
     upgrade_to closed own --reset-values
 
@@ -228,17 +229,16 @@ upgrade_previous() {
     read -ra advice < <(sed -n 's/^To cut nobody off, add://p' refusal)
     helm upgrade "$1" "$CHART" --wait --timeout 15m "${@:2}" "${advice[@]}"
     kubectl get pod -o 'jsonpath={..spec.containers[*].image}' >images
-    ! grep -E 'hearsay:(previous|keyless)' images || fail "a pod was not upgraded"
-    judge_answers "${UNANSWERED:-0}"
+    ! grep hearsay:previous images || fail "a pod was not upgraded"
+    judge_answers
     on "$1-0" hearsayctl status
 }
 
-# Each of the six pods of 1.8.0 stops at once, up to a second before the Service omits that pod.
 scenario_upgrade_slots() {
     install_previous hearsay
     on hearsay-0 hearsayctl create --nodes 6 --replicas 1 --yes
     start_client ok slots
-    UNANSWERED=12 upgrade_previous hearsay
+    upgrade_previous hearsay
     kubectl rollout restart statefulset/hearsay
     kubectl rollout status statefulset/hearsay
     judge_answers
@@ -261,9 +261,7 @@ scenario_upgrade_every_node() {
 
 # A fleet of 1.10.0 without a key, whose client publishes without a password.
 scenario_upgrade_keyless() {
-    copy_chart "${HS_KEYLESS_TREE:?}" keyless hearsay:keyless
-    helm install fleet keyless/chart --wait -f keyless/values-fleet.yaml \
-        --set fleet.keySecret=,replicas=2
+    install_previous fleet -f previous/values-fleet.yaml --set fleet.keySecret=,replicas=2
     start_client 0 publish
     refused 'anonymousAdmin=false' helm upgrade fleet "$CHART" --reuse-values
     upgrade_previous fleet --reset-then-reuse-values

@@ -139,7 +139,7 @@ START_TEST(the_linger_has_the_unit_and_the_limit_of_the_directive)
         const char *text;
         int ms; /* -1: refused */
     } CASES[] = {{"0", 0}, {"5", 5},   {"5ms", 5},   {"100", 100}, {"0.1s", 100}, {"101", -1},
-                 {"", -1}, {"-1", -1}, {"soon", -1}, {"2.5", -1},  {"1s", 100}};
+                 {"", -1}, {"-1", -1}, {"soon", -1}, {"2.5", -1},  {"1s", -1}};
     struct options o;
 
     for (size_t i = 0; i < sizeof(CASES) / sizeof(CASES[0]); i++) {

@@ -1,8 +1,6 @@
-# An older hearsayctl lacks --expect. The node has reloaded its file, so agreement is the next best.
 - name: Every member has these keys, or else finish this step of the rotation before the next step
   ansible.builtin.shell: >-
-    {{ hearsay_ctl }} -p {{ hearsay_port }} keys
-    $(hearsayctl help keys | grep -q -e --expect && echo --expect /etc/hearsay/fleet.key)
+    {{ hearsay_ctl }} -p {{ hearsay_port }} keys --expect /etc/hearsay/fleet.key
   environment: "{{ hearsay_client_env }}"
   register: hearsay_loaded
   until: hearsay_loaded.rc == 0
