@@ -9,6 +9,7 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import time
 
@@ -68,6 +69,7 @@ class Stored(ConsulCase):
     def assert_keeps_nodes_conf(self, node):
         old = (node.stored / "nodes.conf").read_text()
         self.assertEqual(node.call("cluster", "saveconfig"), "OK")
+        self.assertEqual(node.stop(signal.SIGUSR2), 0)  # only the last save has the stream
         self.assertEqual((peers(node.conf()), variables(node.conf())), (peers(old), variables(old)))
         self.assertNotRegex(node.read_log(), r" # .*nodes\.conf")
 
