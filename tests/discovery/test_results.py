@@ -4,6 +4,7 @@
 import json
 import os
 import queue
+import re
 import signal
 import time
 
@@ -15,7 +16,7 @@ UP, DOWN = "passing", "critical"
 PENDING = DOWN, "not checked yet"
 LONG = {"TTL": "1h", "Status": UP}
 
-# What hearsay 1.5.0 saved, and then what the first version with format 2 added.
+# A file of format 1 with results, and what format 2 adds.
 FORMAT_1 = """service=web
 id=web-1
 maintenance=why
@@ -218,7 +219,7 @@ class Reports(ConsulCase):
 
 
 class Formats(ConsulCase):
-    def test_the_files_of_older_versions_open_whole_and_keep_their_format(self):
+    def test_both_formats_open_whole_and_their_results_move_to_the_file_of_reports(self):
         self.web(9)
         first = {"service:web-1:1": UP, "service:web-1:2": DOWN, "service:web-1:3": DOWN,
                  "_service_maintenance:web-1": DOWN, "service:db": UP}
@@ -232,19 +233,17 @@ class Formats(ConsulCase):
                 self.becomes(lambda n=node: statuses(n), expected)
                 node.stop()
             self.assertEqual(self.registrations(node).read_text(),
-                             f"hearsay-services {i}\n{body}end\n".replace(
-                                 "redirects=yes\nresult=000", "redirects=yes\nresult=001"))
-            self.assertNotIn("downgrade", node.read_log())
+                             re.sub(r"result=\d+", "result=001", f"hearsay-services 2\n{body}end\n"))
 
-    def test_the_log_says_when_the_format_blocks_a_downgrade(self):
+    def test_a_report_leaves_the_file_of_registrations_alone(self):
         node = self.agent(1)
         node.api.register(Name="web", Check=LONG)
-        node.api.put("maintenance?enable=true&reason=upgrade")
-        for name, version in ("a", "1"), ("b", "2"):
-            self.assertEqual(self.registrations(node).read_text().split()[1], version)
-            node.api.put("check/register", {"Name": name, **LONG})
+        saved = self.registrations(node).stat()
+        node.api.put("check/fail/service:web")
         node.stop()
-        self.assertEqual(node.read_log().count("format 2, which blocks a downgrade"), 1)
+        self.assertEqual(self.registrations(node).stat().st_mtime_ns, saved.st_mtime_ns)
+        node.start()
+        self.becomes(lambda: statuses(node), {"service:web": DOWN})
 
 
 if __name__ == "__main__":

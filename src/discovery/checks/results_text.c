@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #define FIRST_WORDS "hearsay-results 1 "
-#define FAILED_WORD "failed " /* older versions skip such a line */
+#define FAILED_WORD "failed "
 
 static bool has_result(const struct check *c)
 {

@@ -1,6 +1,6 @@
 /* own_tags.c - the local node's tags and its drain in nodes.conf.
  *
- * Tags are two percent-encoded pairs of the vars line, where Redis, Valkey and older versions skip
+ * Tags are two percent-encoded pairs of the vars line, where Redis and Valkey skip
  * unknown names. One pair holds the tags in effect. The other holds the configured tags, so that
  * the next start can tell an edit of the configuration from a change by HEARSAY TAG.
  */

@@ -31,7 +31,7 @@ static void resume(struct hs_registry *r, struct hs_beat *b, bool is_registered,
         b->result = HS_CHECK_PENDING;
     } else if (saved != NULL) {
         b->at = saved->at;
-        if (b->result != HS_CHECK_FAILED) /* an older version may have saved a later failure */
+        if (b->result != HS_CHECK_FAILED) /* 1.10.0 may have stored a later failure in result= */
             b->result =
                 now - b->at < b->ttl_ms + r->ttl_extra_ms ? saved->result : HS_CHECK_EXPIRED;
     } else if (r->has_lost_reports || (is_registered && r->has_saved)) {
@@ -70,19 +70,12 @@ bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *regist
     return has_new_ttl;
 }
 
-void beats_put_results(struct hs_field_buffer *fields, struct hs_beats *all)
+void beats_blank_results(struct hs_field_buffer *fields)
 {
-    const struct hs_beat *b = NULL;
-    for (char *p = fields->p; p < fields->p + fields->n; p += strlen(p) + 1) {
-        if (all != NULL && strncmp(p, "check=", strlen("check=")) == 0)
-            b = hs_beats_find(all, p + strlen("check="));
-        if (strncmp(p, "result=", strlen("result=")) != 0)
-            continue;
-        char *digits = p + strlen("result=");
-        unsigned result = b != NULL && b->ttl_ms != 0 ? b->result : HS_CHECK_PENDING;
-        if (strlen(digits) == HS_RESULT_DIGITS)
-            snprintf(digits, HS_RESULT_DIGITS + 1, "%03u", result % (HS_CHECK_STATUS_MAX + 1U));
-    }
+    for (char *p = fields->p; p < fields->p + fields->n; p += strlen(p) + 1)
+        if (strncmp(p, "result=", strlen("result=")) == 0 &&
+            strlen(p) == strlen("result=") + HS_RESULT_DIGITS)
+            snprintf(p + strlen("result="), HS_RESULT_DIGITS + 1, "%03d", HS_CHECK_PENDING);
 }
 
 void beats_touch(struct hs_registry *r, struct hs_beat *b)

@@ -73,7 +73,7 @@ static struct hs_registry_change commit(struct hs_registry *r, uint32_t configur
     if (why != NULL)
         return registry_refusal(why, false);
     bool has_new_ttl = beats_renew(r, hs_fields_of(&r->scratch), r->scratch.p + configured_n);
-    beats_put_results(&r->scratch, NULL);
+    beats_blank_results(&r->scratch);
     bool must_save =
         assign(&r->registered, r->scratch.p + configured_n, r->scratch.n - configured_n);
     assign(&r->configured, r->scratch.p, configured_n);

@@ -33,18 +33,8 @@ static void end_save(void *file, int err)
 /* The caller holds the lock, also for the next function. */
 static void write_services(struct hs_registry *r, struct hs_buffer *text)
 {
-    bool had_format_2 = r->has_format_2;
-    r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
-    if (r->has_format_2 && !had_format_2)
-        hs_log(HS_LOG_WARNING,
-               "The file '%s' now takes format 2, which blocks a downgrade to hearsay 1.5. The "
-               "guide to upgrading lists the registrations that need this format.",
-               r->files[FILE_SERVICES].path);
-    hs_fields_clear(&r->scratch);
-    hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
-    beats_put_results(&r->scratch, &r->beats);
     if (hs_buffer_reserve(text, REGISTRY_TEXT_SIZE((size_t)r->registered.n)))
-        hs_buffer_advance(text, registry_text_write(hs_fields_of(&r->scratch), text->p));
+        hs_buffer_advance(text, registry_text_write(hs_fields_of(&r->registered), text->p));
 }
 
 static void write_reports(struct hs_registry *r, struct hs_buffer *text)
@@ -158,6 +148,5 @@ bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, siz
     }
     restore_reports(r, r->files[FILE_REPORTS].path);
     registry_restore(r, hs_fields_of(&r->scratch));
-    r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
     return true;
 }

@@ -50,8 +50,7 @@ struct hs_registry {
     _Atomic uint64_t shown; /* the last change that the snapshot has */
     /* The worker's own. */
     struct registry_file files[FILE_KINDS];
-    int64_t times_at;  /* mono ms from which new times alone cause a save */
-    bool has_format_2; /* the file of registrations */
+    int64_t times_at; /* mono ms from which new times alone cause a save */
     /* Protects the fields below. Callers of the registry_ functions hold the lock, except for
      * registry_restore(). */
     struct hs_lock *lock;
@@ -89,9 +88,9 @@ bool beats_is_failing(const struct hs_beat *b);
 /* Gives every check in the sections a beat. The registered sections begin at `registered`. Returns
  * whether the file of reports may lack a TTL check. */
 bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *registered);
-/* Sets "result=" of each TTL check to its result. Blanks every other "result=", or all of them if
- * `all` is NULL. */
-void beats_put_results(struct hs_field_buffer *fields, struct hs_beats *all);
+/* Sets every "result=" to HS_CHECK_PENDING. A start thus saves a file that has results again, and
+ * no stored failure outlasts a later report. */
+void beats_blank_results(struct hs_field_buffer *fields);
 /* Restarts the check's TTL, if it has one. */
 void beats_touch(struct hs_registry *r, struct hs_beat *b);
 /* Restarts the TTLs of these checks. Also restarts the times until deregistration, of these checks
@@ -129,7 +128,6 @@ void conflicts_put_registered(struct hs_registry *r);
 
 #define REGISTRY_TEXT_SIZE(fields_n) (3 * (fields_n) + 64) /* with the first and the last line */
 
-bool registry_text_needs_format_2(struct hs_fields f);
 size_t registry_text_write(struct hs_fields f, char *text);
 /* A NUL follows the n bytes. Returns NULL, or what is wrong at *line. Overwrites *c. */
 const char *registry_text_read(const char *text, size_t n, struct hs_field_buffer *b,
@@ -139,7 +137,9 @@ const char *registry_text_read(const char *text, size_t n, struct hs_field_buffe
 
 enum {
     REPORTS_LINE_SIZE = 64,
-    REPORTS_TEXT_SIZE = (HS_CHECKS_MAX + 1) * REPORTS_LINE_SIZE + HS_DRAIN_REASON_SIZE,
+    REPORTS_OTHER_LINES = 3, /* the first line, and the two lines about the boot */
+    REPORTS_TEXT_SIZE =
+        (HS_CHECKS_MAX + REPORTS_OTHER_LINES) * REPORTS_LINE_SIZE + HS_DRAIN_REASON_SIZE,
 };
 
 size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, hs_mono now,

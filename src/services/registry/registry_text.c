@@ -8,29 +8,9 @@
 #define FORMAT "hearsay-services "
 #define BLANKS " \t\r\n"
 
-/* Version 1.5 would refuse such a field without naming the cause, or would run another check. */
-bool registry_text_needs_format_2(struct hs_fields f)
-{
-    static const char *const prefixes[] = {
-        "grpc=", "tls=", "server-name=", "tcp=:", "http=http://:", "http=https://:"};
-    static const char *const durations[] = {"ttl=", "interval=", "timeout=", "deregister-after="};
-    for (struct hs_fields one = {f.p, f.p}; hs_fields_next(&f, "") != NULL; one.p = f.p) {
-        one.end = f.p;
-        if (strcmp(one.p, "service=") == 0)
-            return true;
-        for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
-            if (hs_fields_count(one, prefixes[i]) > 0)
-                return true;
-        for (size_t i = 0; i < sizeof(durations) / sizeof(durations[0]); i++)
-            if (hs_fields_ms(one, durations[i], 0) > INT32_MAX)
-                return true;
-    }
-    return false;
-}
-
 size_t registry_text_write(struct hs_fields f, char *text)
 {
-    char *p = stpcpy(text, registry_text_needs_format_2(f) ? FORMAT "2\n" : FORMAT "1\n");
+    char *p = stpcpy(text, FORMAT "2\n");
     for (; f.p < f.end; f.p++)
         if (*f.p == '\0')
             *p++ = '\n';
@@ -157,7 +137,7 @@ const char *registry_text_read(const char *text, size_t n, struct hs_field_buffe
     if (*l.p == '\0')
         return NULL;
     if (strncmp(l.p, FORMAT, strlen(FORMAT)) != 0)
-        return "the first line must be 'hearsay-services 1'";
+        return "the first line must be 'hearsay-services 2'";
     if (!line_is(&l, FORMAT "1") && !line_is(&l, FORMAT "2"))
         return "this version of hearsayd reads only the formats 'hearsay-services 1' and 2";
     next_line(&l);

@@ -57,7 +57,6 @@ bool hs_registry_reap(struct hs_registry *r, const char *id, uint64_t target, in
 
 /* ---- TTL checks ---- */
 
-/* Older versions read the result from the file of registrations, so both files get it. */
 static struct hs_registry_change set_result(struct hs_registry *r, struct hs_beat *b,
                                             uint16_t result)
 {
@@ -65,7 +64,7 @@ static struct hs_registry_change set_result(struct hs_registry *r, struct hs_bea
     if (b->result == result)
         return (struct hs_registry_change){.number = r->changes_n};
     b->result = result;
-    return registry_changed(r, r->registered.n > 0, true);
+    return registry_changed(r, false, true);
 }
 
 struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *check_id,

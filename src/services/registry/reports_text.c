@@ -1,12 +1,12 @@
 /* reports_text.c - the text of the file of reports (docs/reference/consul.md). Pure.
  *
- * The file is apart from the registrations because it changes with every heartbeat, and because
- * older versions can then ignore it. The reader skips what it does not understand: a check
+ * The file is apart from the registrations because it changes with every heartbeat.
+ * The reader skips what it does not understand: a check
  * without a line has then expired, so damage can make no dead instance pass.
  *
  * The times are those of the wall clock. Two last lines tie that clock to the boot's clock, so that
- * a start within the same boot is immune to steps. Older versions would take a new kind of line for
- * damage, so these lines have the form of reports, with results that no TTL check has.
+ * a start within the same boot is immune to steps. Release 1.10.0 reads these lines in the form of
+ * reports, with results that no TTL check has.
  */
 #include "registry_int.h"
 
@@ -21,7 +21,6 @@ enum {
     TIME_DIGITS_MAX = 15,
     RESULT_BOOT_ID = 998,
     RESULT_BOOTED_AT = 999, /* the wall clock minus the uptime, modulo 2^64 */
-    BOOT_LINES = 2,
 };
 
 size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, hs_mono now,
@@ -41,7 +40,7 @@ size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, 
                       boot.wall_ms - (now.ms - b->at));
         lines_n++;
     }
-    if (lines_n > 0 && lines_n + BOOT_LINES <= HS_CHECKS_MAX) /* the limit of older versions */
+    if (lines_n > 0)
         p += snprintf(p, REPORTS_LINE_SIZE, "%" PRIu64 " %d 0\n%" PRIu64 " %d 0\n", boot.boot_id,
                       RESULT_BOOT_ID, (uint64_t)(boot.wall_ms - boot.uptime_ms), RESULT_BOOTED_AT);
     return (size_t)(p - text);

@@ -4,6 +4,17 @@
 
 #include "hearsay/text_file.h"
 
+/* Sets "result=" of each TTL check to its current result. */
+static void put_results(struct hs_field_buffer *b)
+{
+    const struct hs_beat *beat = NULL;
+    for (char *p = b->p; p < b->p + b->n; p += strlen(p) + 1)
+        if (strncmp(p, "check=", strlen("check=")) == 0)
+            beat = hs_beats_find(&r->beats, p + strlen("check="));
+        else if (strncmp(p, "result=", strlen("result=")) == 0 && beat != NULL && beat->ttl_ms != 0)
+            snprintf(p, sizeof("result=000"), "result=%03u", beat->result % 1000U);
+}
+
 /* The values of the composed fields with that prefix. */
 static const char *composed(const char *prefix)
 {
@@ -11,7 +22,7 @@ static const char *composed(const char *prefix)
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
     hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
-    beats_put_results(&r->scratch, &r->beats);
+    put_results(&r->scratch);
     ck_assert_pstr_eq(sections_check(&r->scratch, &r->composition), NULL);
     struct hs_fields f = hs_fields_of(&r->composition.instances);
     size_t n = 0;
@@ -216,19 +227,6 @@ START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
 }
 END_TEST
 
-START_TEST(the_file_has_version_2_only_if_version_1_would_be_misread)
-{
-    const char *checks[] = {
-        "tcp=a:1|fall=2|added=yes", "ttl=2147483647",  "ttl=2147483648", "grpc=a:1", "tcp=:1",
-        "http=http://:1",           "tcp=a:1|tls=yes", "service="};
-    char text[REGISTRY_TEXT_SIZE(128)];
-    for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
-        registry_text_write(fields("service=a|id=a|port=1|check=c|%s", checks[i]), text);
-        ck_assert_int_eq(text[strlen("hearsay-services ")], i < 2 ? '1' : '2');
-    }
-}
-END_TEST
-
 int main(void)
 {
     Suite *s = suite_create("registry");
@@ -246,7 +244,6 @@ int main(void)
     tcase_add_test(t, a_ttl_of_a_year_expires_on_time);
     tcase_add_loop_test(t, a_file_loads_however_it_was_saved_or_its_fault_is_named, 0,
                         sizeof(files) / sizeof(files[0]));
-    tcase_add_test(t, the_file_has_version_2_only_if_version_1_would_be_misread);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
