@@ -91,8 +91,7 @@ struct hs_agent {
     _Atomic uint64_t counters[HS_AGENT_COUNTERS];
     _Atomic uint32_t guards_up;
 
-    struct hs_lock *lock;         /* never held during I/O */
-    struct addresses guard_hosts; /* of guards that do not name their connections */
+    struct hs_lock *lock; /* never held during I/O */
     struct masters masters;
     int64_t reached_at; /* the start of the last check that reached most masters; 0: none */
     bool wants_check;

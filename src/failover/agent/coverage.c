@@ -37,14 +37,6 @@ bool coverage_begin(struct coverage *c, struct session *s, pid_t pid)
     return true;
 }
 
-static bool is_guard_host(struct hs_agent *a, const struct in6_addr *address)
-{
-    hs_lock_take(a->lock);
-    bool is_found = addresses_find(&a->guard_hosts, address) != HS_NIL;
-    hs_lock_release(a->lock);
-    return is_found;
-}
-
 /* Without CLIENT LIST, only a replica's address is known. The connections from that address are
  * the replicas' if there are no more of them than replicas. */
 static void infer_replicas(struct coverage *c, struct session *s, const struct info *info,
@@ -61,7 +53,7 @@ static void infer_replicas(struct coverage *c, struct session *s, const struct i
             c->place = PLACE_HERE;
         for (uint32_t k = 0; n == info->replicas_at[i] && k < found.n; k++)
             connections_add(&f->replication, &found.v[k]);
-        if (n == info->replicas_at[i] || (n > 0 && is_guard_host(s->server->agent, address)))
+        if (n == info->replicas_at[i])
             exempt_n += info->replicas_at[i];
     }
     c->are_replicas_exempt = exempt_n == info->replicas_n;
@@ -156,7 +148,6 @@ static bool passes_fence(const struct connection *c, void *sweep)
     const struct binds *binds = &w->facts->binds;
     bool is_narrow = binds->is_narrow[IN6_IS_ADDR_V4MAPPED(&c->local) ? 0 : 1];
     return (is_narrow && addresses_find(&binds->addresses, &c->local) == HS_NIL) ||
-           is_guard_host(w->session->server->agent, &c->peer) ||
            is_guard_connection(w->session->server, c) ||
            (c->peer_port == hs_transport_source_port(&w->session->conn.transport) &&
             IN6_ARE_ADDR_EQUAL(&c->peer, &c->local));

@@ -23,7 +23,6 @@ static void exempt(struct hs_agent *a)
         const struct facts *f = &a->servers[i].facts;
         is_any_known = is_any_known || f->id.hex[0] != '\0';
         v[i].ports = f->ports;
-        v[i].addresses = a->guard_hosts;
         v[i].guards = a->servers[i].guards;
         v[i].binds = f->binds;
         v[i].connections = f->replication;

@@ -3,8 +3,7 @@
 
 bool guard_source_note(struct guard_source *s, uint32_t server, const struct hs_lease_reply *r)
 {
-    bool is_news = s->is_unnamed == r->names_port || s->ports[server] != r->source_port;
-    s->is_unnamed = !r->names_port;
+    bool is_news = s->ports[server] != r->source_port;
     s->ports[server] = r->source_port;
     return is_news;
 }
@@ -18,14 +17,9 @@ static bool replace(struct hs_agent *a, void *shared, const void *value, size_t 
     return is_news;
 }
 
-/* This host's own address is never exempt, because every local client would be. */
 void guard_sources_publish(struct hs_agent *a, const struct guard_source *const *guards, uint32_t n)
 {
-    struct addresses hosts = {0};
-    for (uint32_t i = 0; i < n; i++)
-        if (guards[i]->is_unnamed && !guards[i]->is_local)
-            addresses_add(&hosts, &guards[i]->address);
-    bool is_news = replace(a, &a->guard_hosts, &hosts, sizeof(hosts));
+    bool is_news = false;
     for (struct server *s = a->servers; s < a->servers + a->servers_n; s++) {
         struct connections named = {0};
         for (uint32_t i = 0; i < n; i++)

@@ -10,8 +10,6 @@
 
 struct guard_source {
     struct in6_addr address;
-    bool is_local;                    /* on this host */
-    bool is_unnamed;                  /* the guard is of release 1.2.1, and names no port */
     uint16_t ports[HS_AGENT_FOR_MAX]; /* by server; 0: no connection */
 };
 

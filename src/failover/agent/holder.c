@@ -165,7 +165,6 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
              a->ledger_error != 0)
         s->flaw = HS_LEASE_FLAW_DISK;
     h->rules_epoch = epoch;
-    s->refuses_guards = true;
     if (!a->wants_leases)
         s->fence = HS_LEASE_FENCE_NO;
     else

@@ -190,7 +190,6 @@ static void locate(struct peers *all, struct peer *p, const struct hs_published 
     if (!ip_parse(n->ip, strlen(n->ip), &address))
         return;
     p->source.address = address;
-    p->source.is_local = ip_is_local(&address) || strcmp(n->ip, t->nodes[0].ip) == 0;
     if (strcmp(l->ip, n->ip) == 0 && l->port == port && l->uses_tls == uses_tls)
         return;
     link_close(l, now);
@@ -254,7 +253,6 @@ static void read_view(struct peers *all, const struct hs_published *view, int64_
     all->topo_version = view->topo->version;
     all->conf_n = view->conf_n;
     const char *own_ip = view->topo->nodes[0].ip;
-    all->own_source.is_local = true;
     ip_parse(own_ip, strlen(own_ip), &all->own_source.address);
     for (uint32_t i = 0; i < all->n; i++)
         locate(all, all->v[i], view, now);

@@ -113,8 +113,8 @@ int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_
         {NFT_MSG_GETCHAIN, 0, NFTA_CHAIN_NAME, "output"},
         {NFT_MSG_GETRULE, NLM_F_DUMP, 0, NULL},
     };
-    static const char *const sets[] = {"exempt4", "exempt6", "links4", "links6",
-                                       "narrow4", "narrow6", "bound4", "bound6"};
+    static const char *const sets[] = {"links4",  "links6", "narrow4",
+                                       "narrow6", "bound4", "bound6"};
     int err = 0;
     *out = 0;
     for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]) && err == 0; i++)

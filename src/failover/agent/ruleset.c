@@ -27,12 +27,12 @@ enum {
 
 static const struct family {
     uint8_t protocol;
-    const char *hosts, *links;  /* the sets of exempt addresses and of exempt connections */
+    const char *links;          /* the set of exempt connections */
     const char *narrow, *bound; /* the ports that are fenced on some addresses only, and those */
     uint32_t type, address_n;
 } families[2] = {
-    {NFPROTO_IPV4, "exempt4", "links4", "narrow4", "bound4", TYPE_IPV4, 4},
-    {NFPROTO_IPV6, "exempt6", "links6", "narrow6", "bound6", TYPE_IPV6, 16},
+    {NFPROTO_IPV4, "links4", "narrow4", "bound4", TYPE_IPV4, 4},
+    {NFPROTO_IPV6, "links6", "narrow6", "bound6", TYPE_IPV6, 16},
 };
 
 static const struct direction {
@@ -89,11 +89,6 @@ static void add_exempting_rules(struct batch *b, const struct direction *d, size
     rule_lookup(b, f->narrow, true);
     load_address(b, d, family, d->server_address_off[family]);
     rule_lookup(b, f->bound, false);
-    rule_verdict(b, NF_ACCEPT, NULL);
-
-    begin_family(b, d, family);
-    load_address(b, d, family, d->peer_address_off[family]);
-    rule_lookup(b, f->hosts, true);
     rule_verdict(b, NF_ACCEPT, NULL);
 
     begin_family(b, d, family); /* a client may get the source port of an ended connection */
@@ -208,7 +203,6 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
     batch_set(&b, "tickets", TYPE_MARK, sizeof(uint32_t), timed);
     for (const struct family *f = families; f < families + 2; f++) {
         uint32_t type = TYPE_PORT << TYPE_BITS | f->type;
-        batch_set(&b, f->hosts, type, WORD_LEN + f->address_n, 0);
         batch_set(&b, f->bound, type, WORD_LEN + f->address_n, 0);
         batch_set(&b, f->narrow, TYPE_PORT, sizeof(uint16_t), 0);
         batch_set(&b, f->links, type << TYPE_BITS | TYPE_PORT, 2 * WORD_LEN + f->address_n, 0);
@@ -267,10 +261,6 @@ static void add_exemption(struct batch *b, const struct exemption *e)
 {
     for (uint32_t i = 0; i < e->ports.n; i++) {
         add_binds(b, e->ports.v[i], &e->binds);
-        for (uint32_t n = 0; n < e->addresses.n; n++) {
-            struct key k = key_of(e->ports.v[i], &e->addresses.v[n]);
-            batch_element(b, k.family->hosts, k.bytes, k.n);
-        }
         for (uint32_t n = 0; n < e->guards.n; n++)
             add_link(b, e->ports.v[i], &e->guards.v[n]);
     }
@@ -284,7 +274,6 @@ int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct 
     struct batch b;
     begin_batch(&b, r);
     for (const struct family *f = families; f < families + 2; f++) {
-        batch_element(&b, f->hosts, NULL, 0);
         batch_element(&b, f->links, NULL, 0);
         batch_element(&b, f->narrow, NULL, 0);
         batch_element(&b, f->bound, NULL, 0);

@@ -43,7 +43,6 @@ struct ruleset { /* everything that the rules depend on */
 
 struct exemption { /* who may use a server's ports while they are closed */
     struct ports ports;
-    struct addresses addresses;
     struct connections connections;
     struct connections guards; /* only the peer's address and port are set */
     struct binds binds;        /* packets for other local addresses belong to other servers */

@@ -17,7 +17,7 @@ bool handover_is_possible(const struct hs_guard *g, hs_ix master)
 {
     const struct node *m = &g->nodes[master];
     return m->is.kind == HS_GUARD_MASTER && m->contact == CONTACT_UP &&
-           m->agent.state.refuses_guards && guard_is_fenced_off(g, m, PAUSE_MS);
+           agent_has_reported(&m->agent) && guard_is_fenced_off(g, m, PAUSE_MS);
 }
 
 void handover_postpone(const struct hs_guard *g, struct revocation *v)

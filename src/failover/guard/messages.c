@@ -17,7 +17,7 @@ static enum hs_guard_word opinion_on(struct hs_guard *g, hs_ix master, hs_ix rep
     if (!is_suspect(n) && g->now - n->master.acquitted_at < GUARD_TICK_MS)
         return HS_GUARD_WORD_ALIVE;
     guard_suspect(g, master);
-    /* The asker may have a shorter grace, know less, or run an older release. */
+    /* The asker may have a shorter grace, or know less. */
     const struct node *r = guard_node(g, replica, HS_GUARD_REPLICA);
     if (r != NULL && !is_restarted(n) && r->replica.damage.kind > HS_GUARD_DOUBTED)
         return HS_GUARD_WORD_HOLD; /* no majority outweighs a proof */

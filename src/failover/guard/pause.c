@@ -6,8 +6,8 @@
  *
  * A guard's remaining time is never too short, because a restart subtracts only a downtime that the
  * guard knows. Of two remaining times for one number, the shorter time is therefore the better one.
- * Older releases subtract by the wall clock, so a guard accepts a shorter time only for a while
- * after it has got the pause from its file or from another guard.
+ * A file without the boot's clock is dated by the wall clock, so a guard accepts a shorter time
+ * only for a while after it has got the pause from its file or from another guard.
  */
 #include "guard_int.h"
 

@@ -9,7 +9,7 @@
 bool guard_doubts_fence(const struct hs_guard *g, const struct node *master)
 {
     uint32_t i = revocation_position(g, &master->is.id);
-    return i < g->revocations_n && master->agent.state.refuses_guards &&
+    return i < g->revocations_n && agent_has_reported(&master->agent) &&
            g->revocations[i].tested != FENCE_REFUSES;
 }
 

@@ -159,6 +159,11 @@ struct agent {
     bool is_leaving;
 };
 
+static inline bool agent_has_reported(const struct agent *a)
+{
+    return a->id.hex[0] != '\0';
+}
+
 struct node {
     struct hs_guard_node is;
     bool is_in_view;       /* scratch mark of guard_view() */

@@ -7,7 +7,7 @@
  * The last three are the pause in force: its number, the milliseconds left, the reason. An
  * answer of two lines has the guard's zone in the second, and behind it " hindered" if that guard
  * does not reach the masters, or has no rights there. Otherwise " grace=MS" follows, if the guard
- * has a guard-restart-grace. Release 1.2.1 would not recognise " hindered" beside another word.
+ * has a guard-restart-grace. A guard of 1.10.0 recognises " hindered" only as the whole remark.
  */
 #include "guard_io_int.h"
 

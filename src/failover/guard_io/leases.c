@@ -28,7 +28,6 @@ bool hs_guard_io_lease(struct hs_guard_io *p, const struct hs_lease_request *q,
     bool has_work = hs_guard_due(p->guard).ms < due ||
                     hs_lease_grantor_unsaved(hs_guard_grantor(p->guard)) != 0;
     hs_ix server = hs_guard_find(p->guard, &q->server);
-    out->names_port = true;
     out->source_port = server != HS_NIL ? p->servers[server].source_port : 0;
     hs_lock_release(p->lock);
     GUARD_IO_COUNT(p, LEASE_REQUESTS);

@@ -11,7 +11,7 @@
  *     end
  *
  * `damage` is a struct hs_guard_damage in decimal numbers, with a word of `kinds` for its kind.
- * Unknown lines are skipped. Release 1.4 reads only the first 8,704 bytes, so `damage` comes last.
+ * Unknown lines are skipped.
  * The file thus gives the time that was left of each deadline. A start subtracts the downtime if
  * the host has not rebooted. After a reboot the wall clock may be wrong, so nothing is subtracted.
  * A short-lived thread writes the file, so a slow or hung disk never delays a decision.

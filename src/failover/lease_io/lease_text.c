@@ -7,6 +7,9 @@
  *     TERMS         LEASE_MS REOPEN_MS GUARDS_N WITNESSES_N ID...
  *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW REFUSES_GUARDS [HAS_RESTARTED]]
  *
+ * NAMES_PORT and REFUSES_GUARDS are always 1. Without the former, an agent of 1.10.0 exempts the
+ * guard's whole host from the fence. Without the latter, a guard of 1.10.0 makes no handover.
+ *
  * A reader ignores further words, so a later release can append fields. One function describes
  * each message for both directions, so the reader and the writer cannot disagree.
  */
@@ -75,7 +78,8 @@ static uint64_t number(struct coder *c, uint64_t value, uint64_t max)
     return c->is_invalid ? 0 : value;
 }
 
-/* A field that earlier releases do not send. It reads as 0 if it is missing or above `max`. */
+/* A field that a stored lease of 1.3 or older may lack. It reads as 0 if it is missing or above
+ * `max`. */
 static uint64_t later_number(struct coder *c, uint64_t value, uint64_t max)
 {
     if (c->out == NULL && c->in.n == 0)
@@ -133,7 +137,7 @@ static void request(struct coder *c, struct hs_lease_request *q)
     q->state.fence = choice(c, q->state.fence, fences, HS_LEASE_FENCES);
     q->state.has_unix_socket = number(c, q->state.has_unix_socket, 1);
     q->state.flaw = (enum hs_lease_flaw)later_number(c, q->state.flaw, HS_LEASE_FLAWS - 1);
-    q->state.refuses_guards = later_number(c, q->state.refuses_guards, 1);
+    later_number(c, 1, 1); /* REFUSES_GUARDS */
     q->has_restarted = later_number(c, q->has_restarted, 1);
 }
 
@@ -150,7 +154,7 @@ static void reply(struct coder *c, struct hs_lease_reply *r)
     r->is_leaving = number(c, r->is_leaving, 1);
     terms(c, &r->terms);
     r->word = choice(c, r->word, words, HS_LEASE_WORDS);
-    r->names_port = later_number(c, r->names_port, 1);
+    later_number(c, 1, 1); /* NAMES_PORT */
     r->source_port = (uint16_t)later_number(c, r->source_port, UINT16_MAX);
     r->is_cut_off = later_number(c, r->is_cut_off, 1);
     r->is_unreplaced = later_number(c, r->is_unreplaced, 1);

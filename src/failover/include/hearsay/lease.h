@@ -91,8 +91,6 @@ struct hs_lease_server {
     enum hs_lease_fence fence;
     bool has_unix_socket; /* the fence does not block Unix socket clients */
     enum hs_lease_flaw flaw;
-    /* A closed port refuses a guard's new connections. Release 1.2.1 exempts the guard's host. */
-    bool refuses_guards;
     bool has_no_slots; /* for the holder only; not part of a report */
 };
 
@@ -131,7 +129,6 @@ struct hs_lease_reply {
     uint64_t stamp;              /* the grantor's clock */
     bool is_leaving;             /* the grantor is stopping or paused, so end the lease */
     struct hs_lease_terms terms; /* in a YES to REPORT: the proposed terms; lease_ms is 0 */
-    bool names_port;             /* source_port is valid; guards of release 1.2.1 omit it */
     uint16_t source_port;        /* local port of the guard's connection to the server, or 0 */
     bool is_cut_off;             /* witness's REVOKE reply: no recent contact with most masters */
     bool is_unreplaced;          /* guard's reply about an overdue fence: no replica was promoted */
@@ -165,7 +162,7 @@ struct hs_lease_saved {
     uint64_t term;
     struct hs_lease_terms terms;
     bool is_open;   /* the lease may still be active, or the master may have been replaced */
-    bool is_fenced; /* the lease may not have ended; releases before 1.4 do not save this mark */
+    bool is_fenced; /* the lease may not have ended; a file of 1.3 or older lacks this mark */
 };
 
 enum hs_lease_event_type {

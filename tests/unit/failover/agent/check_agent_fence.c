@@ -216,24 +216,6 @@ START_TEST(only_the_servers_own_addresses_are_closed)
 }
 END_TEST
 
-START_TEST(exempt_addresses_pass)
-{
-    static struct exemption v[HS_AGENT_FOR_MAX];
-    struct sockaddr_in6 replica = at("127.0.0.2", 0), guard = at("::1", 0);
-    v[0] =
-        (struct exemption){.ports = ports, .addresses = {{replica.sin6_addr, guard.sin6_addr}, 2}};
-    v[1] = (struct exemption){.ports = {{OTHER_PORT}, 1},
-                              .addresses = {{at("127.0.0.3", 0).sin6_addr}, 1}};
-    ck_assert_int_eq(fence_exempt(fence, v), 0);
-    enforce(LONG_MS);
-    ck_assert(passes("127.0.0.2", PORT) && passes("::1", TLS_PORT));
-    ck_assert(!passes("127.0.0.3", PORT) && !is_open());
-    v[0].addresses.n = 1;
-    ck_assert_int_eq(fence_exempt(fence, v), 0);
-    ck_assert(!passes("::1", PORT) && fence_verify(fence));
-}
-END_TEST
-
 START_TEST(the_agent_passes_and_a_client_with_its_source_port_does_not)
 {
     const char *ip = _i == 0 ? "127.0.0.1" : "::1";
@@ -278,10 +260,11 @@ START_TEST(the_largest_set_of_exemptions_fits)
     for (int i = 0; i < HS_AGENT_FOR_MAX; i++) {
         for (int k = 0; k < PORTS_MAX; k++)
             ports_add(&v[i].ports, 1000 + i * PORTS_MAX + k);
+        v[i].binds = (struct binds){.is_narrow = {true, true}};
+        for (uint8_t k = 0; k < BINDS_MAX; k++)
+            addresses_add(&v[i].binds.addresses, &(struct in6_addr){.s6_addr = {0xfd, k}});
         for (uint8_t k = 0; k < HS_LEASE_GUARDS_MAX; k++)
-            addresses_add(&v[i].addresses, &(struct in6_addr){.s6_addr = {0xfd, k}});
-        v[i].binds = (struct binds){.is_narrow = {true, true}, .addresses = v[i].addresses};
-        v[i].binds.addresses.n = BINDS_MAX;
+            connections_add(&v[i].guards, &(struct connection){.peer.s6_addr = {0xfd, k}});
         for (uint16_t k = 0; k < CONNECTIONS_MAX; k++)
             connections_add(&v[i].connections,
                             &(struct connection){.port = v[i].ports.v[0], .peer_port = k});
@@ -356,7 +339,7 @@ static void damage(int how)
         rule_begin(&b, "input");
         rule_verdict(&b, NF_ACCEPT, NULL);
     } else if (how == ADD_EXEMPTION) {
-        batch_element(&b, "exempt4", (uint8_t[8]){PORT >> 8, PORT & 0xff, 0, 0, 127, 0, 0, 1}, 8);
+        batch_element(&b, "bound4", (uint8_t[8]){PORT >> 8, PORT & 0xff, 0, 0, 127, 0, 0, 1}, 8);
     }
     ck_assert_int_eq(batch_commit(&b, nl), 0);
     mnl_socket_close(nl);
@@ -365,7 +348,7 @@ static void damage(int how)
 START_TEST(damage_is_noticed_and_repaired)
 {
     static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
-    addresses_add(&v[0].addresses, &in6addr_loopback);
+    v[0].binds.is_narrow[1] = true; /* the server has no IPv6 address, so ::1 passes */
     ck_assert_int_eq(fence_exempt(fence, v), 0);
     enforce(LONG_MS);
     damage(_i);
@@ -396,7 +379,7 @@ static void flush_ruleset(void)
 START_TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands)
 {
     static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
-    addresses_add(&v[0].addresses, &in6addr_loopback);
+    v[0].binds.is_narrow[1] = true; /* the server has no IPv6 address, so ::1 passes */
     ck_assert_int_eq(fence_exempt(fence, v), 0);
     ck_assert(fence_pin(fence) && !fence_pin(fence));
     enforce(LONG_MS);
@@ -487,7 +470,6 @@ int main(void)
     tcase_add_loop_test(tc, a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client, 0,
                         ENDINGS);
     tcase_add_loop_test(tc, only_the_servers_own_addresses_are_closed, 0, 2);
-    tcase_add_test(tc, exempt_addresses_pass);
     tcase_add_loop_test(tc, an_exempt_connection_passes_and_its_neighbours_do_not, 0, 2);
     tcase_add_loop_test(tc, the_agent_passes_and_a_client_with_its_source_port_does_not, 0, 2);
     tcase_add_test(tc, the_largest_set_of_exemptions_fits);

@@ -111,7 +111,7 @@ static void restart_with(int guard, struct hs_guard_pause saved)
                &(struct hs_guard_event){.type = HS_GUARD_EV_PAUSE, .pause = &saved, .ok = true});
 }
 
-/* An older release says so after a boot with a clock that is ahead. */
+/* A guard whose file lacks the boot's clock says so after a boot with a clock that is ahead. */
 START_TEST(a_guard_that_thinks_the_pause_over_ends_it_nowhere_else)
 {
     begin();

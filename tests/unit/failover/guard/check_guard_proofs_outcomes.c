@@ -181,7 +181,7 @@ START_TEST(an_identical_replica_is_preferred)
 }
 END_TEST
 
-/* The guard then behaves like release 1.4, which adopts no proof from another guard. */
+/* The guard then adopts no proof from another guard. */
 static void refuse_proofs(int guard)
 {
     struct replica_role *r = &w.guards[guard].g->nodes[3].replica;

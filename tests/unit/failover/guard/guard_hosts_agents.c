@@ -106,7 +106,6 @@ void hosts_agent_observe(struct hosts *w, int host)
             .process = s->up ? HS_LEASE_RUNNING : HS_LEASE_EXITED,
             .run = s->run,
             .fence = w->hosts[host].fence,
-            .refuses_guards = true,
         };
         if (s->host != host)
             continue;

@@ -75,7 +75,7 @@ START_TEST(an_answer_is_understood_as_it_was_meant)
 }
 END_TEST
 
-/* Release 1.2.1 compares all that follows the zone with " hindered". */
+/* Release 1.10.0 compares all that follows the zone with " hindered". */
 START_TEST(a_guard_names_its_grace_unless_it_is_hindered)
 {
     char text[HS_CHANNEL_TEXT_LEN];

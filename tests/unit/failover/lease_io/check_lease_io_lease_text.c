@@ -44,7 +44,7 @@ START_TEST(the_longest_request_keeps_every_field)
     ck_assert(got.fenced_ms == q.fenced_ms && got.state.run == q.state.run);
     ck_assert(got.state.role == q.state.role && got.state.process == q.state.process);
     ck_assert(got.state.fence == q.state.fence && got.state.has_unix_socket);
-    ck_assert(got.state.flaw == q.state.flaw && got.state.refuses_guards);
+    ck_assert(got.state.flaw == q.state.flaw);
     ck_assert_mem_eq(&got.from, &q.from, HS_ID_LEN);
     ck_assert_mem_eq(&got.server, &q.server, HS_ID_LEN);
     ck_assert_mem_eq(&got.terms, &q.terms, sizeof(q.terms));
@@ -63,22 +63,12 @@ START_TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
     ck_assert(hs_channel_get_reply((struct hs_arg){longer, strlen(longer)}, &r));
     ck_assert(r.verb == HS_LEASE_RENEW && r.is_from_witness && r.word == HS_LEASE_REVOKED);
     ck_assert(r.term == 7 && r.number == 8 && r.stamp == 9 && r.is_leaving);
-    ck_assert(r.names_port && r.source_port == 40000 && r.is_cut_off && r.is_unreplaced);
+    ck_assert(r.source_port == 40000 && r.is_cut_off && r.is_unreplaced);
     ck_assert_str_eq(hs_channel_put_reply(&r, text).p, line);
 }
 END_TEST
 
-START_TEST(a_reply_of_release_1_2_1_names_no_port_and_no_route)
-{
-    static const char line[] = "lease revoke guard " A " - 7 8 9 0 0 0 0 0 yes";
-    struct hs_lease_reply r;
-    ck_assert(hs_channel_get_reply((struct hs_arg){line, strlen(line)}, &r));
-    ck_assert(r.word == HS_LEASE_YES && !r.names_port && r.source_port == 0 && !r.is_cut_off);
-    ck_assert(!r.is_unreplaced);
-}
-END_TEST
-
-/* Release 1.2.1 sends no flaw, and a later release may know more flaws. */
+/* A stored lease of 1.2.1 has no flaw, and a later release may know more flaws. */
 START_TEST(a_missing_or_unknown_flaw_reads_as_none)
 {
     static const char line[] =
@@ -117,7 +107,6 @@ int main(void)
     TCase *t = tcase_create("text");
     tcase_add_test(t, the_longest_request_keeps_every_field);
     tcase_add_test(t, a_reply_has_a_fixed_text_and_may_gain_fields);
-    tcase_add_test(t, a_reply_of_release_1_2_1_names_no_port_and_no_route);
     tcase_add_loop_test(t, a_missing_or_unknown_flaw_reads_as_none, 0, 2);
     tcase_add_loop_test(t, invalid_text_is_refused, 0, sizeof(invalid) / sizeof(invalid[0]));
     suite_add_tcase(s, t);
