@@ -47,7 +47,6 @@ struct hs_core_opts {
     /* Size of the pub/sub retransmission buffer: a power of two, 2 to 32. 0 selects 2 if the sparse
      * mesh is enabled; otherwise 0 sends each message directly, as Redis does. */
     uint32_t repair_mib;
-    bool has_asks;                   /* the caller handles HS_ACT_ASK with asks.h */
     uint64_t seed;                   /* the core's only source of randomness */
     struct hs_record_store *records; /* outlives the core; NULL: the core stores its own records */
     /* Makes a part of the core's memory writable, or returns false. NULL: all is writable. */
@@ -105,7 +104,7 @@ uint32_t hs_core_actions_max(const struct hs_core_opts *opts);
 uint32_t hs_core_bytes_need(const struct hs_core *c);
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts);
 /* The additional output bytes that HS_CMD_PUBLISH needs for each message. */
-uint32_t hs_core_publish_need(const struct hs_core *c, const struct hs_publish *p);
+uint32_t hs_core_publish_need(const struct hs_publish *p);
 /* False if an unsharded HS_CMD_PUBLISH with bodies of `len` bytes should wait, because the cluster
  * is behind. The caller then repeats HS_CMD_PUBLISH_WAITS. Only a step changes the answer. */
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len);

@@ -12,7 +12,7 @@ struct hs_ask_member {
     struct hs_node_id id;
     uint32_t process;          /* 0 if unknown */
     enum hs_presence presence; /* a suspected member is up */
-    bool lacks_asks;           /* the member is known to be an older version, Redis or Valkey */
+    bool lacks_asks;           /* the member is known to be Redis or Valkey */
     bool is_restarting;        /* the member is up, but its process has announced its end */
 };
 
@@ -43,7 +43,6 @@ uint32_t hs_core_ask_peers(const struct hs_core *c);
 /* Only the peers that get the message from this node, or may yet choose to. */
 uint32_t hs_core_ask_children(const struct hs_core *c, const struct hs_ask_id *id);
 struct hs_link hs_core_peer_link(const struct hs_core *c, uint32_t peer);
-/* False if the link has closed. */
-bool hs_core_link_reads_asks(const struct hs_core *c, struct hs_link l);
+bool hs_core_link_is_up(const struct hs_core *c, struct hs_link l);
 
 #endif

@@ -7,10 +7,8 @@
 
 #include "hearsay/definitions.h"
 
-/* Both texts together fit into HS_SERVICES_SIZE. */
 struct hs_offer {
     char services[HS_SERVICES_SIZE];    /* a plain list, or a summary (services.h) */
-    char fallback[HS_SERVICES_SIZE];    /* with a summary: the plain list for version 1.4 */
     struct hs_definitions *definitions; /* those of the summary, or NULL */
 };
 

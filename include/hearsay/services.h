@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* With these limits, the largest member record still has a size that version 1.3 relays. */
+/* Release 1.10.0 refuses a member's list that exceeds these limits. */
 enum {
     HS_SERVICES_MAX = 16,       /* in a plain list */
     HS_CHECKS_MAX = 128,        /* in a summary */
@@ -103,7 +103,7 @@ struct hs_services_summary {
 
 bool hs_services_read_summary(const char *text, struct hs_services_summary *s);
 void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_services_summary *s);
-/* On the bus, a summary follows the plain list that version 1.4 reads. Returns the summary in those
+/* On the bus, a summary follows a plain list, which only 1.10.0 fills. Returns the summary in those
  * `size` bytes, or else the list. NULL if either is malformed. */
 const char *hs_services_from_wire(const char *p, size_t size);
 /* The same for bytes that hs_services_from_wire() has accepted. */

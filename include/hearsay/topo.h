@@ -185,6 +185,13 @@ struct hs_topo_clock {
     int64_t ahead_s;   /* negative if the node's clock is behind */
 };
 
+/* A peer whose release of hearsayd is older than the oldest supported one. */
+struct hs_topo_old_peer {
+    char ip[HS_IP_LEN]; /* "" if no such peer is known */
+    uint16_t port;
+    bool is_refused;
+};
+
 /* The pub/sub messages that the local node has published between one start and stop. */
 struct hs_topo_stream {
     uint64_t incarnation, messages_n;
@@ -255,6 +262,7 @@ struct hs_topo {
     struct hs_topo_second second[HS_TOPO_SECOND_MAX];
     uint32_t second_n;
     struct hs_topo_clock odd_clock;
+    struct hs_topo_old_peer old_peer;
     bool client_ips;       /* some node has a client_ipv4 or _ipv6 */
     int64_t taken_ms;      /* Unix ms */
     const char *kept_vars; /* unknown fields of the vars line, or NULL */

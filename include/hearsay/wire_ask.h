@@ -21,7 +21,7 @@ struct hs_ask_id {
     uint64_t key, incarnation, number;
 };
 
-/* Makes the only message of a run an ask. Older versions ignore the mark, and relay it. */
+/* Makes the only message of a run an ask. */
 struct hs_ask_mark {
     uint16_t timeout_ms; /* 0: the run is no ask */
     bool wants_replies;
@@ -63,8 +63,6 @@ void hs_wire_ask_token_assign(uint8_t token[HS_ASK_TOKEN_LEN], uint32_t subscrib
 /* The subscriber to which `token` would be assigned, or UINT32_MAX. */
 uint32_t hs_wire_ask_token_subscriber(const uint8_t asked[HS_ASK_TOKEN_LEN],
                                       const uint8_t token[HS_ASK_TOKEN_LEN]);
-
-bool hs_wire_record_reads_asks(const uint8_t *record);
 
 /* In a checked report, the values start at HS_ASK_HDR_LEN, and items fill the rest. The readers and
  * writers of a value return its length in the frame. */

@@ -41,7 +41,7 @@ enum {
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
     /* hearsay uses the middle of the reserved bytes, because Redis allocates from both ends. */
-    HS_OFF_READS_FOLDED = 2216, /* hearsay only: 1 if the sender reads HS_OFF_FOLDED */
+    HS_OFF_READS_FOLDED = 2216, /* hearsay only: 1; the sender reads HS_OFF_FOLDED */
     HS_OFF_FLEET = 2217,        /* hearsay only: HS_FLEET_* */
     HS_OFF_TAGS_STAMP = 2218,   /* hearsay only: 31-bit tags version, and HS_STAMP_ASKS */
     HS_OFF_ABILITIES = 2222,    /* hearsay only: HS_ABLE_* */
@@ -63,7 +63,7 @@ enum {
     HS_OFF_FLAGS = 2250,
     HS_OFF_STATE = 2252,
     HS_OFF_MFLAGS = 2253,
-    HS_OFF_READS_ASKS = 2255, /* hearsay only: 1 if the sender takes part in asks */
+    HS_OFF_READS_ASKS = 2255, /* hearsay only: 1; the sender takes part in asks */
     HS_G_ID = 0,
     HS_G_PING_SENT = 40,
     HS_G_PONG_RECEIVED = 44,

@@ -14,15 +14,17 @@ struct hs_marks {
     uint32_t tags_stamp; /* as at HS_OFF_TAGS_STAMP; 0 if folded */
     uint8_t abilities;   /* as at HS_OFF_ABILITIES */
     uint8_t mesh;        /* enum hs_wire_mesh */
-    bool is_hearsay : 1;
-    bool reads_asks : 1;   /* as at HS_OFF_READS_ASKS */
-    bool reads_folded : 1; /* false for version 1.4 and older */
+    bool is_hearsay;
 };
 
 _Static_assert(sizeof(struct hs_marks) == 8, "every heartbeat returns it often, in one register");
 
 /* Reads the marks of a full header, folded or not. A checksum is not mistaken for marks. */
 struct hs_marks hs_wire_marks(const uint8_t *header);
+
+/* Whether a heartbeat of a member lacks HS_OFF_READS_FOLDED or HS_OFF_READS_ASKS, which every
+ * supported release sets. Never true for Redis or Valkey. */
+bool hs_wire_is_too_old(const uint8_t *header);
 
 /* Folds the marks of a header without a cluster name, and clears bytes 2216 to 2223. Drops the tags
  * stamp, and limits HS_OFF_MEMBER_MS to 24 bits. */

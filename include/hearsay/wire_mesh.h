@@ -68,7 +68,7 @@ struct hs_item {
 
 struct hs_mesh_hdr {
     uint64_t flags, hash, current_epoch, offset;
-    uint32_t wall_s; /* the sender's Unix time, modulo 2^32; older versions send 0 */
+    uint32_t wall_s; /* the sender's Unix time, modulo 2^32; 0 shows a release before 1.10.0 */
 };
 
 /* The fields of a member record (a compacted PONG) that an ordinary header lacks. */

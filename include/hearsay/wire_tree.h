@@ -26,14 +26,14 @@ enum {
     HS_TREE_RESET = 1,        /* the sender has forgotten the state of this link */
     HS_TREE_WANTED = 2,       /* the sender has chosen the receiver, a direct member, as a peer */
     HS_TREE_RECEIVING = 4,    /* a long frame from the receiver is still arriving */
-    HS_TREE_KEY_SUMS = 8,     /* announcements to the parent end with key_sum */
-    HS_TREE_READS_PATHS = 16, /* the sender reads frames with HS_TREE_PATHS */
+    HS_TREE_KEY_SUMS = 8,     /* always set: announcements to the parent end with key_sum */
+    HS_TREE_READS_PATHS = 16, /* always set: 1.10.0 waits for it before HS_TREE_PATHS */
     HS_TREE_PATHS = 32,       /* announcements end with a path, or are short */
     HS_TREE_FULL = 64,        /* the sender has no room for the receiver, and ignores its frames */
     HS_TREE_SUPPLIED = 128,   /* the sender hears of minor streams in its own zone */
 };
 
-/* The flags of an announcement. Only nodes with HS_ABLE_STREAMS understand values from 8 up. */
+/* The flags of an announcement. */
 enum {
     HS_TREE_PARENT = 1,
     HS_TREE_RESEND = 2,
@@ -64,7 +64,6 @@ struct hs_run {
     uint64_t stable; /* a position that every member has reached; 0 if unknown or far behind */
     uint16_t messages_n;
     bool is_marked;
-    bool is_sole_copy; /* direct members with HS_ABLE_STREAMS get these messages in no other way */
 };
 
 struct hs_announcement {

@@ -59,8 +59,8 @@ struct hs_life_ext {
     bool has_left;
     bool is_throttled; /* the member's changes wait for its fleet-change-rate */
     uint16_t hold_s;   /* the member is unstable, and stays so for at least this long; or 0 */
-    /* With has_left: the member restarts, and stays in service for this long. Earlier versions see
-     * only the leave. The wire rounds up to 100 ms, and has room for HS_GRACE_MS_MAX. */
+    /* With has_left: the member restarts, and stays in service for this long.
+     * The wire rounds up to 100 ms, and has room for HS_GRACE_MS_MAX. */
     uint32_t grace_ms;
     bool leaves_after_grace; /* a member that does not return has left, instead of failed */
     struct hs_key_ids keys;

@@ -272,6 +272,7 @@ static inline void take_header(struct run *r, uint8_t *frame)
     hs_wire_build_hdr(frame, &h);
     hs_put32(frame + HS_OFF_TAGS_STAMP, (role >> 1 & 3U) | (role >= 192 ? HS_STAMP_ASKS : 0));
     frame[HS_OFF_ABILITIES] = (role & 8) != 0 ? HS_ABLE_SLOTLESS : 0;
+    frame[HS_OFF_READS_FOLDED] = hs_wire_marks(frame).is_hearsay;
 }
 
 static inline uint32_t put_extension(struct run *r, uint8_t *dst)
@@ -339,6 +340,7 @@ static inline uint32_t take_ping(struct run *r, uint8_t *frame, uint16_t type)
         len += put_extension(r, frame + len);
     if ((b & 128) != 0 && (b & 96) != 0) {
         hs_put64(frame + HS_OFF_MEMBERS, r->members);
+        frame[HS_OFF_READS_FOLDED] |= r->members != 0;
         r->members_told = true;
     }
     if ((b & 128) != 0 && (b & 64) != 0) {

@@ -57,7 +57,8 @@ static void put_header(uint32_t k)
                                               .cport = 17000,
                                               .flags = HS_NODE_MYSELF | HS_NODE_MASTER});
     frame[HS_OFF_MESH] = HS_MESH_SPARSE;
-    frame[HS_OFF_ABILITIES] = k == 0 ? 0 : HS_ABLE_STREAMS;
+    frame[HS_OFF_ABILITIES] = HS_ABLE_STREAMS;
+    frame[HS_OFF_READS_FOLDED] = frame[HS_OFF_READS_ASKS] = 1;
 }
 
 static void reconnect(uint32_t k)

@@ -120,7 +120,7 @@ struct hs_link hs_core_peer_link(const struct hs_core *c, uint32_t peer)
     return (struct hs_link){.ix = peer};
 }
 
-bool hs_core_link_reads_asks(const struct hs_core *c, struct hs_link l)
+bool hs_core_link_is_up(const struct hs_core *c, struct hs_link l)
 {
     (void)c;
     return (played.peers >> l.ix & 1) != 0;

@@ -72,8 +72,8 @@ static const char help_story[] =
     "  frozen N                    send gossip sections of N or more entries from the cache,\n"
     "                              as hearsayd does from 32 (default: always copy)\n"
     "  mesh N                      clusters of N or more nodes use the sparse mesh (default 64)\n"
-    "  full P%; redis P%           this share of the nodes starts with cluster-mesh full, like\n"
-    "                              an older hearsayd, or as a stand-in for Redis\n"
+    "  full P%; redis P%           this share of the nodes starts with cluster-mesh full,\n"
+    "                              or as a stand-in for Redis\n"
     "  differential                repeat the run with a full mesh, and compare the outcomes\n";
 
 static const char help_steps[] =
@@ -94,7 +94,6 @@ static const char help_steps[] =
     "          ask from SET for TIME    HEARSAY ASK with that timeout; every result is checked\n"
     "          poll from SET for TIME   the same, with equal replies\n"
     "          survey from SET for TIME    the same, with different, late and lost replies\n"
-    "          older SET | newer SET    from its next start, a node lacks asks, or has them\n"
     "          leave SET | wipe SET | replace SET | backup SET | restore SET | clone A to SET\n"
     "                              in a fleet; wipe keeps the address, and replace does not\n"
     "          clean disk SET      in a fleet: another program deletes nodes.conf\n"

@@ -35,17 +35,31 @@ struct hs_marks hs_wire_marks(const uint8_t *header)
     if (is_folded(header))
         return (struct hs_marks){.abilities = header[HS_OFF_FOLDED] & UNNAMED_ABILITIES,
                                  .mesh = header[HS_OFF_FOLDED] >> FOLDED_MESH_SHIFT & 3,
-                                 .is_hearsay = true,
-                                 .reads_asks = (header[HS_OFF_FOLDED] & FOLDED_READS_ASKS) != 0,
-                                 .reads_folded = true};
+                                 .is_hearsay = true};
     if (!has_unfolded_marks(header))
         return (struct hs_marks){0};
     return (struct hs_marks){.tags_stamp = hs_get32(header + HS_OFF_TAGS_STAMP),
                              .abilities = header[HS_OFF_ABILITIES],
                              .mesh = header[HS_OFF_MESH],
-                             .is_hearsay = true,
-                             .reads_asks = header[HS_OFF_READS_ASKS] == 1,
-                             .reads_folded = header[HS_OFF_READS_FOLDED] != 0};
+                             .is_hearsay = true};
+}
+
+/* Unlike has_unfolded_marks(), this test needs more than eight bytes that could be a checksum. */
+static bool has_proven_marks(const uint8_t *header)
+{
+    return has_unfolded_marks(header) &&
+           (hs_get32(header + HS_OFF_CLUSTER_NAME) != 0 || hs_get64(header + HS_OFF_MEMBERS) != 0 ||
+            hs_get32(header + HS_OFF_MEMBER_MS) != 0 || hs_get32(header + HS_OFF_TAGS_STAMP) == 0);
+}
+
+bool hs_wire_is_too_old(const uint8_t *header)
+{
+    bool has_streams = (hs_wire_marks(header).abilities & HS_ABLE_STREAMS) != 0;
+
+    if (is_folded(header))
+        return has_streams && (header[HS_OFF_FOLDED] & FOLDED_READS_ASKS) == 0;
+    return (header[HS_OFF_READS_FOLDED] == 0 || (has_streams && header[HS_OFF_READS_ASKS] == 0)) &&
+           has_proven_marks(header);
 }
 
 void hs_wire_fold_marks(uint8_t *header)

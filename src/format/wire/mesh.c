@@ -234,7 +234,7 @@ void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t tot
     hs_put16(dst + HS_OFF_COUNT, (uint16_t)h->wall_s);
 }
 
-/* The clock takes the two fields of the light header that older versions ignore. */
+/* The clock takes the two fields of the light header that are otherwise unused. */
 uint32_t hs_wire_mesh_wall_s(const uint8_t *frame)
 {
     return (uint32_t)hs_get16(frame + HS_OFF_PORT) << 16 | hs_get16(frame + HS_OFF_COUNT);

@@ -18,7 +18,7 @@ enum {
     R_SLOTS_LEN = 76,
     R_SLOTS = 78,
     RANGE_LEN = 4,
-    MFLAG_READS_ASKS = 0x80,
+    MFLAG_READS_ASKS = 0x80, /* without it, 1.10.0 reports the member as `unsupported` */
 };
 
 _Static_assert((int)R_SLOTS == (int)HS_RECORD_FIXED_LEN, "the slots follow the fixed fields");
@@ -110,11 +110,6 @@ uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
     hs_put16(dst + R_SLOTS_LEN, (uint16_t)slots_len);
     memcpy(dst + R_SLOTS + slots_len, pong + HS_HDR_LEN, ext_len);
     return R_SLOTS + slots_len + ext_len;
-}
-
-bool hs_wire_record_reads_asks(const uint8_t *record)
-{
-    return (record[R_MFLAGS] & MFLAG_READS_ASKS) != 0;
 }
 
 uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,

@@ -9,7 +9,7 @@ enum {
     RUN_COUNT = 40,
     RUN_FLAGS = 42,
     RUN_MARKED = 1,
-    RUN_SOLE_COPY = 2,
+    RUN_SOLE_COPY = 2, /* always set, or 1.10.0 with `cluster-mesh full` drops the messages */
     RUN_LAG_SHIFT = 2, /* the upper flag bits hold the batch's end position minus `stable` */
     A_FLAGS = 0,
     A_KEY = 1,
@@ -51,8 +51,7 @@ void hs_wire_run(const struct hs_view *v, struct hs_run *run)
                            .incarnation = hs_get64(v->frame + HS_OFF_RUN_INCARNATION),
                            .first = hs_get64(v->frame + RUN_FIRST),
                            .messages_n = hs_get16(v->frame + RUN_COUNT),
-                           .is_marked = (hs_get16(v->frame + RUN_FLAGS) & RUN_MARKED) != 0,
-                           .is_sole_copy = (hs_get16(v->frame + RUN_FLAGS) & RUN_SOLE_COPY) != 0};
+                           .is_marked = (hs_get16(v->frame + RUN_FLAGS) & RUN_MARKED) != 0};
     uint64_t end = run->first + run->messages_n,
              lag = hs_get16(v->frame + RUN_FLAGS) >> RUN_LAG_SHIFT;
 
@@ -76,8 +75,8 @@ uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
     hs_put64(dst + HS_OFF_RUN_INCARNATION, run->incarnation);
     hs_put64(dst + RUN_FIRST, run->first);
     hs_put16(dst + RUN_COUNT, run->messages_n);
-    hs_put16(dst + RUN_FLAGS, (uint16_t)(lag << RUN_LAG_SHIFT | (run->is_marked ? RUN_MARKED : 0) |
-                                         (run->is_sole_copy ? RUN_SOLE_COPY : 0)));
+    hs_put16(dst + RUN_FLAGS,
+             (uint16_t)(lag << RUN_LAG_SHIFT | (run->is_marked ? RUN_MARKED : 0) | RUN_SOLE_COPY));
     return len;
 }
 

@@ -50,7 +50,6 @@ struct listener {
     uint32_t name_off;
     uint16_t previous; /* the place of the last listener with this key, plus 1 */
     /* What the reminders of all asks have learnt (reminders.c). */
-    bool sends_notices;
     int64_t lost_at;            /* when a reminder last revealed a lost item */
     struct backoff backoffs[2]; /* for confirmations, and for replies */
 };

@@ -48,8 +48,8 @@ static bool wants_self(const struct hs_asks *a, const struct hs_view *reminder)
     return hs_wire_ask_wants(reminder->frame + HS_ASK_HDR_LEN, hs_core_own_item(a->conf.core).key);
 }
 
-/* A reminder floods all links between the members that have the message, and so passes a dead or
- * older relay. Each peer answers with a last report, or with its own copy of the reminder. */
+/* A reminder floods all links between the members that have the message, and so passes a dead
+ * relay. Each peer answers with a last report, or with its own copy of the reminder. */
 static void join_round(struct hs_asks *a, struct ask *ask, const struct hs_event *ev, uint8_t round,
                        uint32_t sender)
 {

@@ -33,7 +33,7 @@ static void send_report(struct hs_asks *a, struct ask *ask, bool is_last)
     if (r->items.n > 0)
         memcpy(a->frame + len, r->items.p, r->items.n);
     hs_wire_finish_ask(a->frame, &h, len + r->items.n);
-    if (hs_core_link_reads_asks(a->conf.core, r->up))
+    if (hs_core_link_is_up(a->conf.core, r->up))
         a->conf.send(a->conf.ctx, r->up, a->frame, len + r->items.n);
     r->forwarded_n += r->values.bytes_n;
     r->has_finished |= is_last;
@@ -118,6 +118,6 @@ void relay_decline(struct hs_asks *a, struct hs_link link, const struct hs_ask_h
     hs_wire_put_ask_item(frame + HS_ASK_HDR_LEN, &item);
     hs_wire_finish_ask(
         frame, &(struct hs_ask_header){.id = h->id, .round = h->round, .is_last = true}, len);
-    if (hs_core_link_reads_asks(a->conf.core, link))
+    if (hs_core_link_is_up(a->conf.core, link))
         a->conf.send(a->conf.ctx, link, frame, len);
 }

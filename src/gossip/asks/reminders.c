@@ -53,7 +53,6 @@ static void read_notice(struct hs_asks *a, const struct tally *t, const struct h
 
     if (place == HS_NIL)
         return;
-    audience_at(t->audience, place)->sends_notices = true;
     if (item->number > items_of(t, place) && (t->outcomes.p[place] & OUTCOME_SETTLED) == 0)
         note_loss(a, audience_at(t->audience, place));
 }
@@ -82,8 +81,7 @@ void reminders_read(struct hs_asks *a, struct ask *ask, const struct hs_ask_item
     if (!is_reply ||
         (t->progress.n > 0 && item->number + 1 == tally_progress(t, place)->subscribers_n))
         l->backoffs[is_reply].reminders_n = 0;
-    /* Version 1.7 sends no notices, so any item that follows a reminder may have been lost. */
-    if (round > 0 && (!l->sends_notices || item->value == HS_ASK_SKIPPED))
+    if (round > 0 && item->value == HS_ASK_SKIPPED)
         note_loss(a, l);
 }
 

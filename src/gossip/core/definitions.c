@@ -3,7 +3,7 @@
  * The core neither stores nor reads definitions: the caller does (topo_builder/fetching.c). The
  * core chooses whom to ask. The first choice is the member that delivered the record, so the
  * requests of all members form a tree. The second choice is a member that delivered another copy,
- * because that member does not wait for this node. Version 1.4 ignores a request, so later attempts
+ * because that member does not wait for this node. Either may be dead, so later attempts
  * go to any neighbour and then to the member itself.
  */
 #include "core_int.h"

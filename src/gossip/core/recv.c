@@ -55,7 +55,7 @@ static void dispatch(struct hs_core *c, struct hs_link l, uint16_t ix, const str
         break;
     case HS_MSG_PUBLISH:
     case HS_MSG_PUBLISHSHARD:
-        core_recv_publish(c, ix, m);
+        core_recv_publish(c, m);
         break;
     case HS_MSG_AUTH_REQUEST:
         core_recv_auth_request(c, ix, m);
@@ -101,7 +101,7 @@ static void wrong_id(struct hs_core *c, uint16_t ix, const struct message *m)
 }
 
 /* The fleet part opens the links of overlay members. A full mesh needs the cluster's heartbeats,
- * and so does a member that has been reset or downgraded. */
+ * and so does a member that has been reset or replaced by a server. */
 static bool is_fleet_hello(struct hs_core *c, const struct link *link, uint16_t sender,
                            const struct message *m)
 {
@@ -116,7 +116,7 @@ static bool is_fleet_hello(struct hs_core *c, const struct link *link, uint16_t 
 }
 
 /* Refuses frames from another cluster. Peers with a cluster name, and `join`, get a bare PONG that
- * names this cluster. Others get none: an older node would take it as acceptance. */
+ * names this cluster. Others get none: Redis would take it as acceptance. */
 static bool is_refused(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     struct link *link = core_link(c, l);
@@ -128,7 +128,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
         core_fleet_attempt_failed(c, link->node, HS_DIAL_REFUSED);
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
-    else if (link->outbound)
+    else if (link->outbound && admission != REFUSED_RELEASE) /* an upgrade keeps the address */
         wrong_id(c, link->node, m);
     else if (admission == REFUSED_NAME && m->type != HS_MSG_PONG &&
              (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != 0 ||
@@ -257,7 +257,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
             return;
         }
         edit_cold(c, ix)->data_received[core_link(c, l)->outbound] = c->now.mono.ms;
-        core_recv_publish(c, ix, &m);
+        core_recv_publish(c, &m);
         return;
     }
     recv_full(c, l, ix, &m);

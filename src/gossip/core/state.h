@@ -69,7 +69,6 @@ struct hs_core {
     uint32_t notes_n; /* log notes emitted so far in this step */
     struct pause pause;
     struct delay delay;
-    bool has_older_peers; /* hearsayd 1.4 or older has been heard since start-up */
 
     /* The nodes (nodes.c, removal.c): arrays by node, as node.h explains. */
     struct hot *hot;
@@ -154,6 +153,7 @@ struct hs_core {
     char local_ips[LOCAL_IPS_MAX][HS_IP_LEN];
     struct hs_histogram histograms[HS_CORE_HISTOGRAMS];
     struct stranger strangers[HS_TOPO_FOREIGN_MAX];
+    struct old_peer refused_peer;
     struct second_address second_addresses[HS_TOPO_SECOND_MAX];
     struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */
     struct slots slots;

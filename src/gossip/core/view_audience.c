@@ -13,8 +13,7 @@ static struct hs_ask_member describe(const struct hs_core *c, uint16_t ix)
     bool has_record = e != NULL && e->record_len != 0;
 
     m.process = has_record ? e->process : 0;
-    m.lacks_asks = has_record ? !hs_wire_record_reads_asks(core_entry_record(c, ix))
-                              : cold_of(c, ix)->lacks_asks;
+    m.lacks_asks = !has_record && cold_of(c, ix)->lacks_streams;
     m.is_restarting = past_of(c, ix)->returns_by != 0;
     if (has_flag(c, ix, HS_NODE_FAIL))
         m.presence = past_of(c, ix)->has_left ? HS_PRESENCE_LEFT : HS_PRESENCE_FAILED;

@@ -54,7 +54,6 @@ static bool create_core(struct hs_owner *o, const struct hs_owner_conf *conf)
     if (mem == NULL)
         return false;
     struct hs_core_opts opts = conf->core;
-    opts.has_asks = true;
     opts.commit = commit;
     o->core = hs_core_init(mem, &opts, &core_conf, conf->boot, o->now);
     if (o->core == NULL)

@@ -21,9 +21,9 @@ static bool is_ask(const struct hs_request *req)
 }
 
 /* The chunk space that a message needs, including alignment padding. */
-static uint32_t need_of(const struct hs_owner *o, const struct hs_publish *p)
+static uint32_t need_of(const struct hs_publish *p)
 {
-    return hs_core_publish_need(o->core, p) + OWNER_CHUNK_ALIGN;
+    return hs_core_publish_need(p) + OWNER_CHUNK_ALIGN;
 }
 
 /* Returns how many of the request's messages the next step publishes. They must fit into a chunk
@@ -35,9 +35,9 @@ static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, 
     uint32_t room = o->chunks.size - hs_core_bytes_need(o->core), n = 1;
     uint32_t window = hs_core_publish_window(o->core), len = hs_wire_body_len(p);
 
-    *need = need_of(o, p);
+    *need = need_of(p);
     while (n < req->cmd.publish.n && n < OWNER_PUBLISH_MAX && !is_ask(req)) {
-        uint32_t more = *need + need_of(o, &p[n]);
+        uint32_t more = *need + need_of(&p[n]);
         len += hs_wire_body_len(&p[n]);
         if (more > room || len > window ||
             (uint64_t)more * o->publish_sends > OWNER_PUBSUB_BYTES / 2)

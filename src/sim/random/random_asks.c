@@ -27,13 +27,12 @@ static void put_fault(struct writer *w, uint32_t first)
     else if (kind == 8)
         writer_put(w, "flaky %u-%u by %u%%\n", first, last, 1 + ms % 20);
     else
-        writer_put(w, "older %u-%u\nrestart %u-%u\nnewer all\n", first, last, first, last);
+        writer_put(w, "restart %u-%u\n", first, last);
 }
 
 void random_asks_scenario(struct writer *w, uint64_t seed)
 {
     uint32_t period_ms = 300 + writer_below(w, 3000), timeout_ms = 20 + writer_below(w, 4000);
-    bool has_older = false;
 
     w->nodes = 8 + writer_below(w, seed % 16 == 0 ? 72 : 20);
     w->at_ms = FIRST_MS;
@@ -41,18 +40,14 @@ void random_asks_scenario(struct writer *w, uint64_t seed)
                (unsigned long long)seed & INT64_MAX / 128, (uint32_t)(1 + seed % 3));
     for (uint32_t left = 1 + writer_below(w, FAULTS_MAX); left > 0; left--) {
         uint32_t first = w->nodes - 1 - writer_below(w, w->nodes / 3), at_ms = w->at_ms + 2000;
-        size_t from = w->text.n;
 
         writer_put(w, "at %ums every %ums until %ums survey from 0,%u for %ums\n", w->at_ms,
                    period_ms, at_ms + 8000, w->nodes - 1, timeout_ms);
         writer_put(w, "at %ums poll from 1 for %ums\n", at_ms, POLL_MS);
         writer_put(w, "at %lluus ", 1000ULL * at_ms + writer_below(w, 4000));
         put_fault(w, first);
-        has_older |= strstr(w->text.p + from, "older") != NULL;
         w->at_ms = at_ms + POLL_MS + 100;
-        /* Older members can surround a member, and then carry none of its reports. */
-        if (!has_older)
-            writer_put(w, "at %ums expect verdict confirmed for 0-%u\n", w->at_ms, first - 1);
+        writer_put(w, "at %ums expect verdict confirmed for 0-%u\n", w->at_ms, first - 1);
         writer_put(w, "at %ums heal\n", w->at_ms);
         w->at_ms += HEALED_MS;
     }

@@ -22,29 +22,24 @@ static void ask(struct hs_sim *s, uint32_t i, enum question_kind kind, uint16_t 
 
 bool asking_is_statement(const char *verb)
 {
-    return is(verb, "ask") || is(verb, "poll") || is(verb, "survey") || is(verb, "older") ||
-           is(verb, "newer");
+    return is(verb, "ask") || is(verb, "poll") || is(verb, "survey");
 }
 
-/* "ask|poll|survey from SET for TIME", or "older|newer SET". */
+/* "ask|poll|survey from SET for TIME". */
 bool asking_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
     const char *verb = w->w[0];
-    bool asks = !is(verb, "older") && !is(verb, "newer");
     enum question_kind kind = is(verb, "ask")    ? QUESTION_ASK
                               : is(verb, "poll") ? QUESTION_POLL
                                                  : QUESTION_SURVEY;
     int64_t us = MS;
 
-    if (asks ? !words_time(w->w[w->n - 1], &us) || !sets_read(s, w->w + 2, w->n - 4, set)
-             : !sets_read(s, w->w + 1, w->n - 1, set))
+    if (!words_time(w->w[w->n - 1], &us) || !sets_read(s, w->w + 2, w->n - 4, set))
         return false;
     if (us < MS || us > (int64_t)HS_ASK_TIMEOUT_MS_MAX * MS)
         return false;
     for (uint32_t i = 0; i < s->n; i++)
-        if (set[i] != 0 && asks)
+        if (set[i] != 0)
             ask(s, i, kind, (uint16_t)(us / MS));
-        else if (set[i] != 0)
-            s->nodes[i].asker.is_older = is(verb, "older");
     return true;
 }

@@ -42,8 +42,6 @@ static const char *const forms[] = {
     "ask from SET for TIME",
     "poll from SET for TIME",
     "survey from SET for TIME",
-    "older SET",
-    "newer SET",
     "partition SET",
     "partition SET | SET",
     "cut SET -> SET",

@@ -12,7 +12,6 @@ struct asker { /* one host */
     struct hs_asks *asks; /* of the running process; NULL before its first ask */
     struct chore *chores; /* what the subscribers have yet to do, the soonest first */
     int64_t started_at;   /* of the process */
-    bool is_older;        /* the next process is a version without asks */
 };
 
 struct question;

@@ -31,7 +31,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     software_configure(n->software, &o, &conf);
     if (s->opts.zones_n > 0)
         snprintf(conf.zone, sizeof(conf.zone), "zone%u", zone_of_host(s, i));
-    o.has_asks = n->has_asks = n->software != SOFTWARE_REDIS && !n->asker.is_older;
+    n->has_asks = n->software != SOFTWARE_REDIS;
     n->asker.started_at = s->now;
     o.seed = hs_prng_next(&s->prng);
     n->mem = hs_reserve(hs_core_size(&o));

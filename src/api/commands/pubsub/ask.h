@@ -5,7 +5,7 @@
 #include "commands_int.h"
 
 /* An ask on this channel reaches no subscriber. Each member instead counts its subscribers of the
- * channel that the message names. Older versions drop the message, like any forged event. */
+ * channel that the message names. */
 #define COUNT_CHANNEL EVENTS_PREFIX "count"
 
 void commands_hearsay_ask(struct call *c);

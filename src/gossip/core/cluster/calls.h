@@ -248,7 +248,7 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
 
 /* cluster/pubsub/ */
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd);
-void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m);
+void core_recv_publish(struct hs_core *c, const struct message *m);
 
 /* cluster/restart/ */
 void core_comparison_begin(struct hs_core *c);

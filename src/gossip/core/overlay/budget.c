@@ -79,7 +79,7 @@ void core_budget_charge(struct hs_core *c)
 {
     struct budget *b = &c->mesh.budget;
     int64_t now = c->now.mono.ms;
-    uint32_t new_bytes = pay_definitions(&b->paid, &c->mesh.instances.definitions);
+    uint32_t new_bytes = pay_definitions(&b->paid, &c->mesh.own_definitions);
     int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len + new_bytes;
     int64_t prompt_n = later(sooner(PROMPT_DELIVERIES / later(c->members.n, 1), PROMPT_RECORDS_MAX),
                              PROMPT_RECORDS_MIN);

@@ -1,8 +1,7 @@
 /* member_services.c - this node's services, and its copies of the other members' services.
  *
  * Services travel behind the tags, in the same extension and under the same stamp: a byte of flags,
- * then the list of services.h, and then any summary. Version 1.3 stops reading at the end of the
- * tags, and version 1.4 at the end of the list.
+ * and then the list of services.h. A summary follows an empty list.
  */
 #include "overlay/overlay.h"
 
@@ -47,15 +46,6 @@ bool core_services_store(struct hs_core *c, uint16_t ix, const char *text, bool 
     return true;
 }
 
-static uint32_t list_size(const char *list)
-{
-    uint32_t size = 1;
-
-    while (list[size - 1] != '\0')
-        size++;
-    return size;
-}
-
 static bool announces_services(const struct hs_core *c)
 {
     return core_services_of(c, SELF)->is_drained || core_services_of(c, SELF)->size > 1;
@@ -70,18 +60,16 @@ bool core_has_tags_to_put(const struct hs_core *c)
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
 {
     const struct member_services *own = core_services_of(c, SELF);
-    const char *fallback = c->mesh.instances.fallback;
     char data[HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE];
     uint32_t n = core_tags_size(c, SELF);
-    uint32_t fallback_size = hs_services_is_summary(own->text) ? list_size(fallback) : 0;
+    uint32_t text_off = n + (hs_services_is_summary(own->text) ? 2 : 1);
 
-    HS_ASSERT(fallback_size + own->size <= HS_SERVICES_SIZE);
+    HS_ASSERT(text_off + own->size <= sizeof(data));
     memcpy(data, core_tags_of(c, SELF), n);
     data[n] = own->is_drained ? SERVICES_DRAINED : 0;
-    memcpy(data + n + 1, fallback, fallback_size);
-    memcpy(data + n + 1 + fallback_size, own->text, own->size);
-    return hs_wire_put_ext_tags(dst, data,
-                                n + (announces_services(c) ? 1U + fallback_size + own->size : 0));
+    data[n + 1] = '\0';
+    memcpy(data + text_off, own->text, own->size);
+    return hs_wire_put_ext_tags(dst, data, announces_services(c) ? text_off + own->size : n);
 }
 
 /* Reads the n bytes that follow a member's tags. A malformed list counts as an empty list. */

@@ -89,6 +89,7 @@ struct neighbour {
     uint64_t gate_arc;  /* the origins for which the neighbour is a gate (zone_gates.c), or 0 */
     uint32_t owed_n;    /* members with pending updates */
     struct peer_clock {
+        bool is_missing;   /* in the last frame, so the peer's release is too old */
         int32_t ahead_s;   /* of this node's clock, in the neighbour's last frame */
         int64_t since, at; /* mono ms of the first and the last frame with about that difference */
     } clock;
@@ -114,12 +115,6 @@ struct outline {
     struct {
         uint32_t hash, bytes;
     } instances[HS_INSTANCES_MAX];
-};
-
-/* What this node's record needs of an hs_offer, beside the plain list or the summary. */
-struct own_instances {
-    char fallback[HS_SERVICES_SIZE];
-    struct outline definitions; /* empty for a plain list */
 };
 
 struct budget {
@@ -183,10 +178,10 @@ struct mesh {
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;          /* this node's own record */
-    struct tree *tree;     /* tree/tree.h */
-    uint32_t links_lost_n; /* see hs_core_links_lost() */
-    struct own_instances instances;
+    uint8_t *own;                   /* this node's own record */
+    struct tree *tree;              /* tree/tree.h */
+    uint32_t links_lost_n;          /* see hs_core_links_lost() */
+    struct outline own_definitions; /* empty for a plain list */
     struct budget budget;
 };
 

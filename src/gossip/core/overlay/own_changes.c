@@ -31,14 +31,12 @@ static void announce(struct hs_core *c)
 bool core_services_set_own(struct hs_core *c, const struct hs_offer *offer)
 {
     HS_ASSERT(hs_services_valid(offer->services, HS_SERVICES_SIZE));
-    HS_ASSERT(hs_services_valid(offer->fallback, HS_SERVICES_SIZE));
     /* After a restart, the first record that any member gets must have the instances. */
     if (c->own.life == HS_LIFE_JOINING && c->contacts.n > 0 && core_services_of(c, SELF)->size == 1)
         c->mesh.own_at = c->now.mono.ms;
     if (!core_services_store(c, SELF, offer->services, core_services_of(c, SELF)->is_drained))
         return false;
-    memcpy(c->mesh.instances.fallback, offer->fallback, sizeof(offer->fallback));
-    outline(&c->mesh.instances.definitions, offer->definitions);
+    outline(&c->mesh.own_definitions, offer->definitions);
     announce(c);
     return true;
 }

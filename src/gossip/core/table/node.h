@@ -108,8 +108,6 @@ struct cold {
     unsigned standing : 2;               /* enum standing */
     bool light_ok : 1;                   /* light frames may be sent: see ping() */
     bool lacks_streams : 1;              /* the node's last header had no HS_ABLE_STREAMS */
-    bool lacks_asks : 1;                 /* that header had no HS_OFF_READS_ASKS */
-    bool is_older_hearsay : 1;           /* the last header came from hearsayd 1.4 or older */
     bool confirms : 1, needs_voters : 1; /* the last header had, or lacked, HS_ABLE_SLOTLESS */
     bool is_stock : 1;                   /* the last header came from Redis or Valkey */
     unsigned compared : 2;               /* enum compared */
@@ -201,7 +199,6 @@ struct link {
     bool has_header : 1;         /* the peer has sent a PING or PONG on this link */
     bool reads_mesh : 1;         /* the peer's last header showed sparse mesh support */
     bool reads_streams : 1;      /* the peer's last header had HS_ABLE_STREAMS */
-    bool reads_asks : 1;         /* that header also had HS_OFF_READS_ASKS */
     bool is_hearsay : 1;         /* the peer has shown that it is hearsayd (link_marks.c) */
     bool owes_marks : 1;         /* outbound: the peer needs what the folded PING lacked */
     bool is_meshed : 1;          /* a mesh frame has arrived */

@@ -231,7 +231,9 @@ START_TEST(only_a_lost_item_gives_each_ask_a_reminder)
 {
     const struct {
         uint32_t noticed_n, reminders_n;
-    } c[] = {{1, 1}, {2, 100}, {0, 100}}; /* a slow reply, a lost reply, and version 1.7 */
+    } c[] = {{1, 1},
+             {2, 100},
+             {0, 1}}; /* a slow reply, a lost reply, and a slow reply without a notice */
     struct hs_ask_header h = {.round = 1};
     struct hs_ask_item notice = confirmation(1, c[_i].noticed_n);
     struct hs_ask_value value = value_of(8, 4);

@@ -46,7 +46,7 @@ static const struct {
     {OTHER_NAME, HS_MSG_PING, false, true},
     {OTHER_NAME, HS_MSG_PONG, false, false},
     {0, HS_MSG_PING, true, true},
-    {0, HS_MSG_PING, false, false}, /* an older node would take a PONG as acceptance */
+    {0, HS_MSG_PING, false, false}, /* Redis would take a PONG as acceptance */
 };
 
 START_TEST(a_refusal_names_the_cluster_to_named_peers_and_to_probes_and_reveals_no_member)

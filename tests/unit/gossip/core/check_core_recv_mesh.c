@@ -92,6 +92,8 @@ static void start(struct hs_topo *boot)
     h.cport = 17000 + PEER;
     hs_wire_build_hdr(s.frame, &h);
     s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    s.frame[HS_OFF_ABILITIES] = HS_ABLE_STREAMS;
+    solo_complete_marks(s.frame);
     solo_frame(&s, peer, hs_wire_build_plain(s.frame, HS_MSG_PING));
 }
 
@@ -164,6 +166,8 @@ START_TEST(a_header_after_the_record_restores_a_forgotten_promotion)
     h.config_epoch = h.current_epoch = 50;
     hs_wire_build_hdr(s.frame, &h);
     s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    s.frame[HS_OFF_ABILITIES] = HS_ABLE_STREAMS;
+    solo_complete_marks(s.frame);
     solo_frame(&s, peer, hs_wire_build_plain(s.frame, HS_MSG_PING));
     ck_assert(is_voter(s.core, SELF));
 }

@@ -81,9 +81,9 @@ START_TEST(a_failed_save_answers_each_waiting_command_once_and_keeps_the_drain)
 }
 END_TEST
 
-START_TEST(a_record_with_a_summary_has_the_list_for_version_1_4_first)
+START_TEST(a_record_with_a_summary_has_an_empty_list_first)
 {
-    struct hs_offer offer = {.fallback = "web 80 0\n"};
+    struct hs_offer offer = {0};
 
     hs_services_put_summary(offer.services, &(struct hs_services_summary){.hash = 1, .n = 1});
     command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &offer});
@@ -93,7 +93,7 @@ START_TEST(a_record_with_a_summary_has_the_list_for_version_1_4_first)
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &f);
     const char *list = f.tags + 2; /* after the empty tags and the flags */
 
-    ck_assert_str_eq(list, "web 80 0\n");
+    ck_assert_str_eq(list, "");
     ck_assert_str_eq(list + strlen(list) + 1, offer.services);
 }
 END_TEST
@@ -109,7 +109,7 @@ int main(void)
     tcase_add_test(t, a_change_is_refused_while_too_many_replies_wait_for_the_disk);
     tcase_add_test(t, a_drain_takes_effect_at_once_and_replies_after_the_save);
     tcase_add_test(t, a_failed_save_answers_each_waiting_command_once_and_keeps_the_drain);
-    tcase_add_test(t, a_record_with_a_summary_has_the_list_for_version_1_4_first);
+    tcase_add_test(t, a_record_with_a_summary_has_an_empty_list_first);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -39,10 +39,8 @@ void start_sparse(struct hs_topo *boot)
     bool has_slot = boot->owner[PEER] == PEER;
     uint8_t slots[HS_SLOTS_BYTES] = {0};
 
-    for (uint32_t i = 1; i < SCRIPTED_MAX; i++) {
+    for (uint32_t i = 1; i < SCRIPTED_MAX; i++)
         peers[i].mesh = HS_MESH_SPARSE;
-        peers[i].reads_folded = true;
-    }
     s.opts.mesh_nodes = 2;
     start_cluster(boot);
     struct hs_hdr h = header_of(PEER);

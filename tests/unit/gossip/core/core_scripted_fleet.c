@@ -22,7 +22,6 @@ void prepare_fleet(void)
             .mesh = HS_MESH_SPARSE,
             .fleet = HS_FLEET_MEMBER,
             .abilities = HS_ABLE_SLOTLESS,
-            .reads_folded = true,
             .is_light = true,
             .flags = HS_MESH_TABLE_END};
         snprintf(id, sizeof(id), "a%039u", i);

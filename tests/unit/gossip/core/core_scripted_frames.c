@@ -130,11 +130,11 @@ static uint32_t put_frame(uint8_t *dst, uint32_t i, uint16_t type, struct hs_hdr
     hs_put32(dst + HS_OFF_CLUSTER_NAME, p->life.cluster_name);
     hs_put32(dst + HS_OFF_PROCESS, p->life.cluster_name != 0 ? p->life.process : 0);
     hs_put32(dst + HS_OFF_TAGS_STAMP, p->tags_stamp);
-    dst[HS_OFF_READS_FOLDED] = p->reads_folded;
     dst[HS_OFF_MODE] = p->mode;
     dst[HS_OFF_MESH] = p->mesh;
     dst[HS_OFF_FLEET] = p->fleet;
-    dst[HS_OFF_ABILITIES] = p->abilities;
+    dst[HS_OFF_ABILITIES] = p->abilities | (p->mesh != HS_MESH_NONE ? HS_ABLE_STREAMS : 0);
+    solo_complete_marks(dst);
     for (uint32_t k = 0; k < gossip_n; k++, len += HS_GOSSIP_LEN)
         hs_wire_put_gossip(dst + len, &p->gossip[k]);
     memcpy(dst + len, script.extensions, script.extensions_len);

@@ -258,6 +258,12 @@ void solo_plain(struct solo *s, struct hs_link l, uint16_t type, const struct hs
     solo_frame(s, l, hs_wire_build_plain(s->frame, type));
 }
 
+void solo_complete_marks(uint8_t *header)
+{
+    if (hs_wire_marks(header).is_hearsay)
+        header[HS_OFF_READS_FOLDED] = header[HS_OFF_READS_ASKS] = 1;
+}
+
 uint8_t *solo_digest(struct solo *s, const struct hs_hdr *h, const struct hs_gossip *g)
 {
     uint32_t len = HS_HDR_LEN + (g == NULL ? 0 : HS_GOSSIP_LEN);
@@ -266,6 +272,7 @@ uint8_t *solo_digest(struct solo *s, const struct hs_hdr *h, const struct hs_gos
 
     hs_wire_build_hdr(s->frame, h);
     hs_put64(s->frame + HS_OFF_MEMBERS, s->core->members.hash);
+    solo_complete_marks(s->frame);
     if (g != NULL)
         hs_wire_put_gossip(s->frame + HS_HDR_LEN, g);
     entries = hs_wire_put_ext_digest(s->frame + len, (uint32_t)(s->now.wall.ms / 1000), n);

@@ -72,6 +72,8 @@ void solo_ping(struct solo *s, struct hs_link l, uint16_t type, const struct hs_
 /* A PING with n gossip entries. */
 void solo_section(struct solo *s, struct hs_link l, const struct hs_hdr *h,
                   const struct hs_gossip *entries, uint16_t n);
+/* Gives a header with any of hearsayd's marks those that every supported release sets. */
+void solo_complete_marks(uint8_t *header);
 void solo_plain(struct solo *s, struct hs_link l, uint16_t type, const struct hs_hdr *h);
 /* Writes a PING with a digest that fits the core's members and says nothing of
  * anybody yet, after one gossip entry, if any. Returns its entries, to be filled in. */

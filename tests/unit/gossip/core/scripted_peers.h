@@ -34,7 +34,6 @@ struct scripted_peer {
     uint32_t master;      /* SELF for none */
     uint8_t mode, mesh, fleet, abilities;
     uint32_t tags_stamp;
-    bool reads_folded;
     bool is_light; /* like hearsayd and Valkey, and unlike Redis */
     uint8_t flags; /* HS_MESH_* of every mesh frame */
     const struct hs_gossip *gossip;

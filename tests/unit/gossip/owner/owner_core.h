@@ -57,9 +57,8 @@ uint32_t hs_core_bytes_max(const struct hs_core_opts *opts)
     return STEP_BYTES;
 }
 
-uint32_t hs_core_publish_need(const struct hs_core *c, const struct hs_publish *p)
+uint32_t hs_core_publish_need(const struct hs_publish *p)
 {
-    (void)c;
     return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
 }
 

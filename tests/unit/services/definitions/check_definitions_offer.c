@@ -116,49 +116,40 @@ static bool write_offer(const char *text, const uint16_t *results)
     if (has_summary) {
         ck_assert(s.hash == d->hash && s.n == d->checks_n);
         ck_assert_mem_eq(s.results, results, s.n * sizeof(results[0]));
-    } else {
-        ck_assert_str_eq(offer.fallback, "");
     }
     hs_definitions_drop(d);
     return has_summary;
 }
 
 static const struct {
-    const char *definitions, *list;
-    bool has_summary;
+    const char *definitions, *list; /* NULL: a summary */
 } offers[] = {
-    {"", "", false},
-    {PLAIN("long", "1") PLAIN("db", "2"), "long 1 2\ndb 2 3\n", false},
-    {PLAIN("web", "80") "tag=a|", "web 80 2\n", true},
-    {PLAIN("db", "1") PLAIN("Web", "80"), "db 1 2\nweb 80 3\n", true},
-    {PLAIN("web", "80") "address=host|", "", true},
-    {PLAIN("web", "0") PLAIN("db", "1"), "db 1 3\n", true},
-    {PLAIN("db", "1") PLAIN("a_b", "80"), "db 1 2\n", true},
+    {"", ""},
+    {PLAIN("long", "1") PLAIN("db", "2"), "long 1 2\ndb 2 3\n"},
+    {PLAIN("web", "80") "tag=a|", NULL},
+    {PLAIN("db", "1") PLAIN("Web", "80"), NULL},
+    {PLAIN("web", "80") "address=host|", NULL},
+    {PLAIN("web", "0") PLAIN("db", "1"), NULL},
+    {PLAIN("db", "1") PLAIN("a_b", "80"), NULL},
 };
 
 START_TEST(a_summary_is_offered_only_if_a_plain_list_does_not_say_everything)
 {
     for (size_t i = 0; i < sizeof(offers) / sizeof(offers[0]); i++) {
         bool has_summary = write_offer(offers[i].definitions, (const uint16_t[]){2, 3});
-        ck_assert_int_eq(has_summary, offers[i].has_summary);
-        ck_assert_str_eq(has_summary ? offer.fallback : offer.services, offers[i].list);
+        ck_assert_pstr_eq(has_summary ? NULL : offer.services, offers[i].list);
     }
 }
 END_TEST
 
-/* All names have name_n characters, except for the last. A summary takes 17 bytes and two for each
- * check, a line takes 11 bytes besides its name, and both texts have 497 bytes with their NULs. */
+/* All names have name_n characters, except for the last. */
 static const struct {
     uint32_t n;
     int name_n, last_n;
-    bool has_tag, has_summary;
-    uint32_t listed_n;
-} crowds[] = {
-    {16, 20, 20, false, false, 16}, {17, 2, 2, false, true, 16},  {6, 60, 20, false, false, 6},
-    {6, 60, 21, false, true, 5},    {16, 17, 15, true, true, 16}, {16, 17, 16, true, true, 15},
-};
+    bool has_summary;
+} crowds[] = {{16, 20, 20, false}, {17, 2, 2, true}, {6, 60, 20, false}, {6, 60, 21, true}};
 
-START_TEST(a_plain_list_has_the_instances_that_fit)
+START_TEST(a_plain_list_is_offered_up_to_its_limits)
 {
     static const uint16_t results[17];
     for (size_t i = 0; i < sizeof(crowds) / sizeof(crowds[0]); i++) {
@@ -167,13 +158,11 @@ START_TEST(a_plain_list_has_the_instances_that_fit)
         size_t used = 0;
         for (uint32_t k = 0; k < crowds[i].n; k++) {
             int n = k + 1 < crowds[i].n ? crowds[i].name_n : crowds[i].last_n;
-            used += (size_t)snprintf(text + used, sizeof(text) - used, PLAIN("%0*u", "80") "%s", n,
-                                     k, n, k, n, k, crowds[i].has_tag ? "tag=a|" : "");
+            used += (size_t)snprintf(text + used, sizeof(text) - used, PLAIN("%0*u", "80"), n, k, n,
+                                     k, n, k);
         }
         ck_assert_int_eq(write_offer(text, results), crowds[i].has_summary);
-        const char *list = crowds[i].has_summary ? offer.fallback : offer.services;
-        ck_assert(hs_services_at(list, crowds[i].listed_n - 1, &s));
-        ck_assert(!hs_services_at(list, crowds[i].listed_n, &s));
+        ck_assert(crowds[i].has_summary || hs_services_at(offer.services, crowds[i].n - 1, &s));
     }
 }
 END_TEST
@@ -189,7 +178,7 @@ int main(void)
     tcase_add_test(tc, on_the_bus_a_summary_follows_the_plain_list);
     tcase_add_test(tc, every_result_has_a_phrase);
     tcase_add_test(tc, a_summary_is_offered_only_if_a_plain_list_does_not_say_everything);
-    tcase_add_test(tc, a_plain_list_has_the_instances_that_fit);
+    tcase_add_test(tc, a_plain_list_is_offered_up_to_its_limits);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

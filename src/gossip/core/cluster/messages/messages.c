@@ -28,24 +28,23 @@ static bool is_linked_sibling(const struct hs_core *c, uint16_t ix)
            cold_of(c, ix)->master == cold_of(c, SELF)->master;
 }
 
-/* Commits a message without gossip. Older hearsayd versions read only HS_ABLE_SLOTLESS from the
- * marks of such a message. If this node knows slots, one folded copy therefore suits every peer. */
-static uint32_t end_message(struct hs_core *c, uint32_t len, bool is_for_confirmers)
+/* Commits a message without gossip. One folded copy suits every peer. */
+static uint32_t end_message(struct hs_core *c, uint32_t len)
 {
-    if (c->conf.cluster_name == 0 && !is_for_confirmers)
+    if (c->conf.cluster_name == 0)
         hs_wire_fold_marks(c->out->bytes + c->out->bytes_n);
     return core_msg_end(c, len);
 }
 
 static void send_one(struct hs_core *c, struct hs_link l, uint32_t len, uint16_t type)
 {
-    core_send(c, l, end_message(c, len, false), len, type);
+    core_send(c, l, end_message(c, len), len, type);
 }
 
 /* Sends one frame to all connected direct members, and to the shard's other replicas. */
 static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 {
-    uint32_t off = end_message(c, len, false);
+    uint32_t off = end_message(c, len);
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (core_gets_broadcasts(c, i) || is_linked_sibling(c, i))
@@ -63,7 +62,7 @@ uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, u
     HS_ASSERT(n <= FAIL_BATCH_MAX);
     for (uint32_t k = 0; k < n; k++) {
         uint32_t len = hs_wire_build_fail(core_msg_begin(c, HS_FAIL_LEN, 0), &c->hot[about[k]].id);
-        off[k] = end_message(c, len, is_slotless(c));
+        off[k] = end_message(c, len);
     }
     for (; *to < c->nodes_hi && sent + n <= max && core_can_broadcast(c); ++*to) {
         if (!core_gets_broadcasts(c, *to) || (is_slotless(c) && !cold_of(c, *to)->confirms))

@@ -53,7 +53,6 @@ static void learn_abilities(struct hs_core *c, struct hs_link l, uint16_t ix,
         return;
     struct hs_marks marks = hs_wire_marks(m->view->frame);
 
-    edit_cold(c, ix)->is_older_hearsay = marks.is_hearsay && !marks.reads_folded;
     edit_cold(c, ix)->is_stock = !marks.is_hearsay;
     shown = core_ext_level(m);
     if (shown > known || (shown < known && !core_link(c, l)->outbound)) {

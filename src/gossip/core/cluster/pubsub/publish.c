@@ -1,18 +1,11 @@
 /* publish.c - sends the messages of local clients to other nodes. */
 #include "cluster/calls.h"
 
-/* The encodings of a message. FORM_OLDER is a full header whose marks are not folded. */
-enum form { FORM_LIGHT, FORM_FULL, FORM_OLDER, FORMS };
+enum form { FORM_LIGHT, FORM_FULL, FORMS }; /* the encodings of a message */
 
-static bool needs_older_form(const struct hs_core *c)
+uint32_t hs_core_publish_need(const struct hs_publish *p)
 {
-    return c->has_older_peers && c->conf.cluster_name == 0;
-}
-
-uint32_t hs_core_publish_need(const struct hs_core *c, const struct hs_publish *p)
-{
-    return (needs_older_form(c) ? 2U : 1U) * hs_wire_publish_len(p, false) +
-           hs_wire_publish_len(p, true);
+    return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
 }
 
 /* Whether the node gets a direct copy. A shard is identified by its ID, or by a common master
@@ -64,31 +57,23 @@ static void fold_marks(uint8_t *frames, uint32_t n)
         hs_wire_fold_marks(frames);
 }
 
-static uint32_t publishes_need(const struct hs_core *c, const struct hs_cmd *cmd)
+static uint32_t publishes_need(const struct hs_cmd *cmd)
 {
     uint32_t need = 0;
 
     for (uint32_t i = 0; i < cmd->publish.n; i++)
-        need += hs_core_publish_need(c, &cmd->publish.v[i]);
+        need += hs_core_publish_need(&cmd->publish.v[i]);
     return need;
 }
 
-/* Whether a direct copy needs a sequence number, and so a full header, because the tree may deliver
- * it too. A version 1.3 peer may switch to the tree before this node does. */
-static bool needs_number(const struct hs_core *c, const struct link *link)
-{
-    return !link->has_header ||
-           (link->reads_mesh && (c->mesh.is_sparse || c->nodes_n >= HS_MESH_NODES / 2));
-}
-
+/* A peer that has not answered yet may get the message through the tree too. Its copy then needs a
+ * sequence number, and so a full header. */
 static enum form form_of(const struct hs_core *c, uint16_t ix, bool is_relayed)
 {
-    const struct link *link = &c->links[cold_of(c, ix)->outbound.ix];
+    bool needs_number = is_relayed && !c->links[cold_of(c, ix)->outbound.ix].has_header;
 
-    if (!(is_relayed && needs_number(c, link)) && has_flag(c, ix, HS_NODE_LIGHT) &&
-        cold_of(c, ix)->light_ok)
-        return FORM_LIGHT;
-    return needs_older_form(c) && link->is_hearsay ? FORM_OLDER : FORM_FULL;
+    return !needs_number && has_flag(c, ix, HS_NODE_LIGHT) && cold_of(c, ix)->light_ok ? FORM_LIGHT
+                                                                                       : FORM_FULL;
 }
 
 /* Sends the messages, encoded at most once in each form. At most one
@@ -96,7 +81,7 @@ static enum form form_of(const struct hs_core *c, uint16_t ix, bool is_relayed)
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t type = cmd->publish.sharded ? HS_MSG_PUBLISHSHARD : HS_MSG_PUBLISH;
-    uint32_t off[FORMS], len[FORMS] = {0}, n = 0, need = publishes_need(c, cmd);
+    uint32_t off[FORMS], len[FORMS] = {0}, n = 0, need = publishes_need(cmd);
 
     HS_ASSERT(core_bytes_left(c) >= need);
     bool may_ping = core_bytes_left(c) >= hs_core_bytes_need(c) + need;

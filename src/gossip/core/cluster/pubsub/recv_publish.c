@@ -2,9 +2,9 @@
 #include "cluster/calls.h"
 
 /* Handles a message that came directly from its publisher, not through the broadcast tree. */
-void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m)
+void core_recv_publish(struct hs_core *c, const struct message *m)
 {
-    if (core_tree_is_duplicate(c, sender, m->view))
+    if (core_tree_is_duplicate(c, m->view))
         return;
     core_act(c, HS_ACT_DELIVER)->deliver.sharded = m->type == HS_MSG_PUBLISHSHARD;
 }

@@ -176,8 +176,8 @@ static bool request_tests(struct hs_core *c)
     return invite_neighbours(c, ips);
 }
 
-/* Each request has at least a node timeout to succeed. A lone node, or a node among older versions,
- * gets no test. It still returns to the address that it has lost, because that address has worked.
+/* Each request has at least a node timeout to succeed. A lone node gets no test.
+ * It still returns to the address that it has lost, because that address has worked.
  */
 void fleet_address_beat(struct hs_core *c)
 {

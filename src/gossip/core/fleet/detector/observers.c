@@ -1,7 +1,6 @@
 /* observers.c - turns suspicions into reports and verdicts (rule 8).
  *
- * The observers of a suspect are the trusted members that follow it in the order of IDs. Version
- * 1.4 chooses the same members, and reads the reports as a tally.
+ * The observers of a suspect are the trusted members that follow it in the order of IDs.
  */
 #include "fleet/fleet_calls.h"
 
@@ -11,8 +10,8 @@ enum {
     RELAY_PAUSE_MS_MAX = 100, /* several times what a verdict needs to cross a local network */
 };
 
-/* Version 1.4 numbers its own rounds from 1, and later rounds are record versions. */
-static const uint64_t OLD_ROUNDS_MAX = UINT32_MAX;
+/* A node without `fleet` numbers its own rounds from 1. A fleet's rounds are record versions. */
+static const uint64_t COUNTED_ROUNDS_MAX = UINT32_MAX;
 
 static bool is_open(const struct hs_core *c, uint16_t ix)
 {
@@ -89,7 +88,7 @@ void core_fleet_read_reports(struct hs_core *c, uint16_t ix, struct neighbour *f
 {
     uint32_t read_n = 0;
 
-    if (item->number > OLD_ROUNDS_MAX && item->number < c->mesh.entries[ix].version)
+    if (item->number > COUNTED_ROUNDS_MAX && item->number < c->mesh.entries[ix].version)
         return;
     if (item->small == HS_TALLY_IDS) {
         for (; read_n < item->data_len / HS_ID_LEN; read_n++)

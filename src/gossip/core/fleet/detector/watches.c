@@ -232,7 +232,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
         core_close_inbound(c, ix);
 }
 
-/* Version 1.4 and nodes outside a fleet expect a connection from some member. Only an outbound link
+/* Nodes outside a fleet expect a connection from some member. Only an outbound link
  * corrects a guess of this node's address. */
 static bool needs_dial(const struct hs_core *c, uint16_t ix)
 {

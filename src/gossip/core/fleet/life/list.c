@@ -12,7 +12,7 @@ enum {
     GROWTH_MS_MAX = 9000, /* a join burst adds this at most, so a member answers within 15 s */
     PEER_WAIT_MS_MIN =
         15000,          /* a peer gets this long to send its list, whatever service-hold-time is */
-    OLD_PEER_BEATS = 5, /* only fleet members after version 1.4 mark the end of their table */
+    UNMARKED_BEATS = 5, /* a node without `fleet` does not mark the end of its table */
 };
 
 /* The contacts that were alive when last seen, and of which nothing is known since. */
@@ -118,7 +118,7 @@ void fleet_review_list(struct hs_core *c)
     bool is_linked = c->own.life == HS_LIFE_MEMBER || has_direct_members(c);
 
     if (l->table_at == 0 && is_linked &&
-        now - f->joined_at >= OLD_PEER_BEATS * core_mesh_beat_ms(c))
+        now - f->joined_at >= UNMARKED_BEATS * core_mesh_beat_ms(c))
         l->table_at = now;
     if (core_list_is_complete(c) || core_is_departing(c))
         return;

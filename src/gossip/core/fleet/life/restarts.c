@@ -1,7 +1,7 @@
 /* restarts.c - the timers of planned restarts (docs/internals/restarts.md).
  *
- * The announcement is a final record, so it spreads and is acknowledged like a leave, and earlier
- * versions take it for a leave. Each node ends the grace by itself, because the member's own record
+ * The announcement is a final record, so it spreads and is acknowledged like a leave.
+ * Each node ends the grace by itself, because the member's own record
  * proves that its process has ended.
  */
 #include "fleet/fleet_calls.h"

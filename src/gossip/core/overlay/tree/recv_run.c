@@ -13,7 +13,7 @@ void core_tree_receiving(struct hs_core *c, struct hs_link l)
         return;
     t->peers[peer].received_at = t->peers[peer].heard_at = c->now.mono.ms;
     edit_cold(c, link->node)->data_received[link->outbound] = c->now.mono.ms;
-    t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
+    t->peers[peer].owes_receiving = true;
     t->urgent |= peer_bit(peer);
     tree_crossing_is_slow(c, peer);
 }
@@ -33,12 +33,11 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     uint64_t end = run->first + run->messages_n;
 
     tree_report_gap(c, s);
-    /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);
     } else if (tree_may_be_echo(c, s)) {
         tree_stream_lose(c, s, core_may_have_clones(c) ? end - s->next : 0);
-    } else if (run->is_sole_copy || core_mesh_is_enabled(c)) {
+    } else {
         core_act(c, HS_ACT_DELIVER)->deliver.skipped_n = (uint32_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
         tree_ask_run(c, v, peer, true);
@@ -105,48 +104,11 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
     }
 }
 
-/* Stores a directly received PUBLISH, so that this node can forward it down the tree. */
-static void store_direct(struct hs_core *c, struct stream *s, const struct hs_publish *message)
+/* A publisher numbers a direct PUBLISH while it does not know whether the receiver takes part in
+ * the trees. The tree has delivered, or will deliver, such a message. */
+bool core_tree_is_duplicate(const struct hs_core *c, const struct hs_view *v)
 {
-    struct hs_run run = {
-        .key = s->key, .incarnation = s->incarnation, .first = s->next, .messages_n = 1};
-    uint32_t len = HS_RUN_HDR_LEN + hs_wire_body_len(message);
-
-    if (len > BLOCK_BYTES) {
-        s->oldest = ++s->next;
-        return;
-    }
-    hs_wire_build_run(tree_buffer_append(c, s, len, s->next + 1, 1), &run, message);
-    tree_stream_advance(c, s, s->next + 1, len);
-}
-
-/* A message can arrive twice: directly from its publisher, and through the broadcast tree. Returns
- * true if the tree has delivered, or will deliver, this direct PUBLISH. */
-bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v)
-{
-    if (c->mesh.tree == NULL || v->type != HS_MSG_PUBLISH || (v->marks & HS_VIEW_LIGHT) != 0 ||
-        hs_wire_marks(v->frame).mesh != HS_MESH_SPARSE)
-        return false;
-    uint64_t incarnation = hs_get64(v->frame + HS_OFF_PUBLISH_INCARNATION);
-    uint64_t end = hs_wire_publish_end(v->frame);
-    uint64_t key = hs_wire_id_hash(0, c->hot[sender].id.hex);
-    struct stream *s = tree_stream_find(c->mesh.tree, key);
-    struct hs_publish message;
-
-    if (end != 0 && (hs_wire_marks(v->frame).abilities & HS_ABLE_STREAMS) != 0)
-        return true; /* the publisher did not yet know that this node receives tree broadcasts */
-    if (!core_mesh_is_enabled(c) || end == 0 || end >= HS_TREE_NUMBER_MAX ||
-        incarnation >= HS_TREE_NUMBER_MAX || (s != NULL && incarnation < s->incarnation))
-        return false;
-    if (s == NULL || incarnation > s->incarnation) {
-        s = tree_stream_start(c, key, incarnation);
-        s->oldest = s->next = end - 1;
-        s->born_at -= end > 1 ? UINT32_MAX : 0; /* its age is unknown */
-    }
-    if (end <= s->next || (end > s->next + 1 && s->parent != NO_PEER))
-        return true;
-    tree_stream_skip(c, s, end - 1);
-    hs_wire_publish(v, &message);
-    store_direct(c, s, &message);
-    return false;
+    return c->mesh.tree != NULL && v->type == HS_MSG_PUBLISH && (v->marks & HS_VIEW_LIGHT) == 0 &&
+           (hs_wire_marks(v->frame).abilities & HS_ABLE_STREAMS) != 0 &&
+           hs_wire_publish_end(v->frame) != 0;
 }

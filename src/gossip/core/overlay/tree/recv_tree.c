@@ -268,7 +268,7 @@ static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)
     uint32_t bit = peer_bit(peer);
 
     t->choosers = (flags & HS_TREE_WANTED) != 0 ? t->choosers | bit : t->choosers & ~bit;
-    t->reads_paths |= (flags & HS_TREE_READS_PATHS) != 0 ? bit & t->modern : 0;
+    t->reads_paths |= bit;
     tree_peer_locate(c, peer);
     if ((flags & HS_TREE_RESET) != 0)
         tree_peer_reset(c, peer);

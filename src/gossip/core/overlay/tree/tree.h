@@ -219,8 +219,7 @@ struct window_turn {
 };
 
 struct tree {
-    uint32_t modern;        /* peers that advertise HS_ABLE_STREAMS */
-    uint32_t reads_paths;   /* peers that have sent HS_TREE_READS_PATHS */
+    uint32_t reads_paths;   /* peers that have sent a tree frame on their current link */
     uint32_t remote;        /* peers in another zone, as of tree_peer_locate() */
     uint32_t unintroduced;  /* peers that may not know the idle streams */
     uint32_t chosen;        /* full-mesh members that this node selected as peers */
@@ -348,14 +347,8 @@ static inline uint16_t tree_publisher_of(const struct hs_core *c, const struct s
     return NIL16;
 }
 
-/* The peers that get announcements of the stream. Version 1.3 lacks ticket and ended streams. */
-static inline uint32_t tree_audience(const struct tree *t, const struct stream *s)
-{
-    return s->has_tickets || s->has_ended ? t->modern : t->open;
-}
-
-/* The peers that get only the announcements that they need. Older versions expect every position,
- * and a direct member's announcements are its sign of life (tree_choice.c). */
+/* The peers that get only the announcements that they need. A direct member's announcements
+ * are its sign of life (tree_choice.c). */
 static inline uint32_t tree_on_demand_peers(const struct tree *t)
 {
     return t->reads_paths & ~(t->chosen | t->choosers);

@@ -10,7 +10,7 @@ static void add_role(struct hs_core *c, struct stream *s, uint32_t peer, struct 
         s->asks_resend = false;
         tree_pace_lows(c, s, s->reported);
         memcpy(a->lows, s->reported, sizeof(a->lows));
-        a->has_key_sum = (t->modern & peer_bit(peer)) != 0;
+        a->has_key_sum = true;
         a->key_sum = tree_key_sum(c, s, a->lows[0]);
     } else if (s->parent == NO_PEER && !is_own(t, s)) {
         a->flags = HS_TREE_ORPHAN;
@@ -22,6 +22,7 @@ static void add_role(struct hs_core *c, struct stream *s, uint32_t peer, struct 
 static uint32_t put_full(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
 {
     const struct tree *t = c->mesh.tree;
+    const struct link *link = &c->links[t->peers[peer].link.ix];
     uint32_t bit = peer_bit(peer);
     struct hs_announcement a = {
         .key = s->key,
@@ -34,13 +35,13 @@ static uint32_t put_full(struct hs_core *c, struct stream *s, uint32_t peer, uin
     };
 
     add_role(c, s, peer, &a);
-    if ((t->modern & ~s->heard & bit) != 0) {
-        int64_t joined_at = c->links[t->peers[peer].link.ix].joined_at;
+    /* A link whose header came before its peer was a member lacks the time of the peer's join. */
+    if ((s->heard & bit) == 0 && link->reads_streams) {
         a.flags |= HS_TREE_SINCE_JOIN;
-        if (joined_at > s->born_at)
-            a.held_n = (uint32_t)(s->next - tree_buffer_position_at(c, s, joined_at));
+        if (link->joined_at > s->born_at)
+            a.held_n = (uint32_t)(s->next - tree_buffer_position_at(c, s, link->joined_at));
     }
-    if (a.held_n == 0 && (t->modern & bit) != 0) {
+    if (a.held_n == 0) {
         a.flags |= HS_TREE_IDLE;
         a.idle_ms = (uint32_t)sooner(c->now.mono.ms - s->active_at, UINT32_MAX);
     }
@@ -126,11 +127,10 @@ static void send_frame(struct hs_core *c, uint32_t peer, uint8_t *frame, uint32_
     struct tree *t = c->mesh.tree;
     struct tree_peer *p = &t->peers[peer];
     uint32_t bit = peer_bit(peer), acknowledged = t->has_backlog ? 0 : p->received;
-    uint8_t flags = HS_TREE_READS_PATHS | (p->owes_reset ? HS_TREE_RESET : 0);
+    uint8_t flags = HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS | (p->owes_reset ? HS_TREE_RESET : 0);
 
     flags |= (t->chosen & bit) != 0 ? HS_TREE_WANTED : 0;
     flags |= p->owes_receiving ? HS_TREE_RECEIVING : 0;
-    flags |= (t->modern & bit) != 0 ? HS_TREE_KEY_SUMS : 0;
     flags |= (t->reads_paths & bit) != 0 ? HS_TREE_PATHS : 0;
     flags |= tree_supply_flag(t, peer);
     hs_wire_finish_tree(frame, acknowledged, flags, len);

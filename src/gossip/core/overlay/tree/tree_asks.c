@@ -14,7 +14,7 @@ void tree_ask_run(struct hs_core *c, const struct hs_view *v, uint32_t peer, boo
 {
     struct hs_run run;
 
-    if (hs_wire_ask_mark(v->frame).timeout_ms == 0 || !c->opts.has_asks)
+    if (hs_wire_ask_mark(v->frame).timeout_ms == 0)
         return;
     hs_wire_run(v, &run);
     if (run.messages_n == 1)
@@ -25,7 +25,7 @@ void tree_ask_run(struct hs_core *c, const struct hs_view *v, uint32_t peer, boo
  * this node to choose a parent. */
 void tree_ask_refuse(struct hs_core *c, struct hs_link l)
 {
-    if (!c->links[l.ix].reads_asks || __builtin_popcount(c->mesh.tree->open) < PEERS_MAX)
+    if (__builtin_popcount(c->mesh.tree->open) < PEERS_MAX)
         return;
     struct hs_action *a = core_act(c, HS_ACT_SEND);
 
@@ -38,8 +38,7 @@ void tree_ask_refuse(struct hs_core *c, struct hs_link l)
 
 void core_recv_ask(struct hs_core *c, uint16_t sender)
 {
-    if (c->opts.has_asks)
-        core_act(c, HS_ACT_ASK)->ask_peer = tree_peer_of(c->mesh.tree, sender);
+    core_act(c, HS_ACT_ASK)->ask_peer = tree_peer_of(c->mesh.tree, sender);
 }
 
 struct hs_ask_item hs_core_own_item(const struct hs_core *c)
@@ -80,14 +79,7 @@ bool hs_core_has_passed(const struct hs_core *c, const struct hs_ask_id *id)
 
 uint32_t hs_core_ask_peers(const struct hs_core *c)
 {
-    const struct tree *t = c->mesh.tree;
-    uint32_t peers = 0;
-
-    for (uint32_t left = t == NULL ? 0 : t->open; left != 0;) {
-        uint32_t peer = peers_pop(&left);
-        peers |= c->links[t->peers[peer].link.ix].reads_asks ? peer_bit(peer) : 0;
-    }
-    return peers;
+    return c->mesh.tree == NULL ? 0 : c->mesh.tree->open;
 }
 
 uint32_t hs_core_ask_children(const struct hs_core *c, const struct hs_ask_id *id)
@@ -112,7 +104,7 @@ struct hs_link hs_core_peer_link(const struct hs_core *c, uint32_t peer)
     return c->mesh.tree->peers[peer].link;
 }
 
-bool hs_core_link_reads_asks(const struct hs_core *c, struct hs_link l)
+bool hs_core_link_is_up(const struct hs_core *c, struct hs_link l)
 {
-    return c->links[l.ix].up && c->links[l.ix].gen == l.gen && c->links[l.ix].reads_asks;
+    return c->links[l.ix].up && c->links[l.ix].gen == l.gen;
 }

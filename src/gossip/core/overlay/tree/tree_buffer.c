@@ -52,7 +52,7 @@ static bool may_be_needed(const struct hs_core *c, const struct block *b)
         bool is_kept = t->blocks_n <= BLOCKS_KEPT;
         if (is_kept && !s->has_tickets) /* the last ticket never falls below s->stable */
             return true;
-        uint32_t others = is_kept ? 0 : tree_audience(t, s) & ~t->remote;
+        uint32_t others = is_kept ? 0 : t->open & ~t->remote;
 
         for (uint32_t left = s->children | others; left != 0;) {
             uint32_t peer = peers_pop(&left);

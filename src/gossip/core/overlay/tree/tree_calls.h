@@ -43,7 +43,7 @@ void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved);
 /* recv_run.c */
 void core_tree_receiving(struct hs_core *c, struct hs_link l);
 void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
-bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+bool core_tree_is_duplicate(const struct hs_core *c, const struct hs_view *v);
 
 /* recv_tree.c */
 void core_tree_ignored(struct hs_core *c, const struct hs_view *v);

@@ -20,7 +20,7 @@ void core_tree_put_header(const struct hs_core *c, uint8_t *header)
     int64_t member_ms = t->joined_at == 0 ? 0 : c->now.mono.ms - t->joined_at;
 
     header[HS_OFF_ABILITIES] |= HS_ABLE_STREAMS | (t->streams_n > 0 ? HS_ABLE_STREAMING : 0);
-    header[HS_OFF_READS_ASKS] = c->opts.has_asks;
+    header[HS_OFF_READS_ASKS] = 1;
     hs_put32(header + HS_OFF_MEMBER_MS, (uint32_t)sooner(member_ms, UINT32_MAX));
 }
 
@@ -32,11 +32,8 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
     if (t == NULL)
         return;
     link->reads_streams = (hs_wire_marks(header).abilities & HS_ABLE_STREAMS) != 0;
-    link->reads_asks = link->reads_streams && hs_wire_marks(header).reads_asks;
-    if (link->node != NIL16) {
+    if (link->node != NIL16)
         edit_cold(c, link->node)->lacks_streams = !link->reads_streams;
-        edit_cold(c, link->node)->lacks_asks = !link->reads_asks;
-    }
     if (!link->reads_streams)
         return;
     link->joined_at = c->now.mono.ms - hs_wire_member_ms(header);
@@ -44,7 +41,7 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
     t->is_choice_due |= link->outbound && !link->has_header;
 }
 
-/* False if no other member supports tree broadcast: all are Redis, Valkey or older hearsayd. */
+/* False if no other member supports tree broadcast: all are Redis or Valkey. */
 bool tree_may_have_reader(const struct hs_core *c)
 {
     if (c->mesh.tree->open != 0 || c->mesh.overlay_n > 0 ||

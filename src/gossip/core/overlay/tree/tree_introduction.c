@@ -108,8 +108,6 @@ void tree_introduce(struct hs_core *c, uint32_t peer)
     t->peers[peer].owes_digest = t->is_streaming;
     t->peers[peer].introduces_at = c->now.mono.ms + ANSWER_MS;
     t->unintroduced |= t->streams_n > 0 ? peer_bit(peer) : 0;
-    if ((t->modern & peer_bit(peer)) == 0)
-        introduce_all(c, peer);
 }
 
 /* Call for each tree frame, before its announcements. */
@@ -117,14 +115,11 @@ void tree_introduction_frame(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
 
-    if ((t->reads_paths & peer_bit(peer)) != 0)
-        t->urgent |= t->peers[peer].owes_digest ? peer_bit(peer) : 0;
-    else if ((t->unintroduced & peer_bit(peer)) != 0)
-        introduce_all(c, peer);
+    t->urgent |= t->peers[peer].owes_digest ? peer_bit(peer) : 0;
 }
 
-/* Older versions, and peers with few streams, send no parts, and so prove nothing about the active
- * streams. A part that the peer has left out is 0. */
+/* Peers with few streams send no parts, and so prove nothing about the active streams.
+ * A part that the peer has left out is 0. */
 void tree_introduction_digest(struct hs_core *c, uint32_t peer, const struct stream_digest *theirs)
 {
     struct stream_digest own;

@@ -82,8 +82,7 @@ void core_tree_check(const struct hs_core *c)
 {
     const struct tree *t = c->mesh.tree;
 
-    HS_ASSERT(
-        ((t->urgent | t->owed | t->backlog | t->modern | t->chosen | t->choosers) & ~t->open) == 0);
+    HS_ASSERT(((t->urgent | t->owed | t->backlog | t->chosen | t->choosers) & ~t->open) == 0);
     HS_ASSERT(((t->timed | t->due | t->reads_paths | t->unintroduced) & ~t->open) == 0);
     HS_ASSERT((uint32_t)__builtin_popcountll(t->places) == t->blocks_n);
     HS_ASSERT(t->runs_end - t->runs_from <= (uint64_t)t->blocks_n * BLOCK_RUNS);

@@ -56,7 +56,7 @@ static uint32_t owe_lazily(struct hs_core *c, struct stream *s, uint32_t peers)
 {
     struct tree *t = c->mesh.tree;
 
-    peers &= tree_audience(t, s);
+    peers &= t->open;
     for (uint32_t left = peers & ~s->queued; left != 0;) {
         uint32_t peer = peers_pop(&left);
         queue_of(t, peer)[t->queued_n[peer]++] = (uint16_t)(s - t->streams);

@@ -34,7 +34,7 @@ static uint64_t due_position(const struct tree *t, const struct stream *s, uint3
 /* Call before this node's position or its checkpoints advance. */
 void tree_pace_advance(struct hs_core *c, struct stream *s)
 {
-    for (uint32_t left = tree_audience(c->mesh.tree, s); left != 0;) {
+    for (uint32_t left = c->mesh.tree->open; left != 0;) {
         uint32_t peer = peers_pop(&left);
         if (s->edges[peer].next >= due_position(c->mesh.tree, s, peer))
             s->edges[peer].moved_at = c->now.mono.ms;
@@ -88,10 +88,10 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
     const struct tree *t = c->mesh.tree;
     /* Also count peers without a parent: no subtree reports their progress yet, and they may soon
      * become children of this node. */
-    uint32_t left = s->children | tree_awaited_peers(c, s, t->modern);
+    uint32_t left = s->children | tree_awaited_peers(c, s, t->open);
     bool is_rootless = s->children == 0 && is_own(t, s);
 
-    left = is_rootless ? tree_audience(t, s) : left;
+    left = is_rootless ? t->open : left;
     memset(lows, 0xff, HS_TREE_LOWS * sizeof(lows[0]));
     lows[0] = s->next;
     while (left != 0) {
@@ -244,7 +244,7 @@ static void count_stalls(struct hs_core *c, const struct stream *s)
     uint32_t others = /* they do not report */
         tree_on_demand_peers(t) & ~s->children & ~tree_awaited_peers(c, s, t->open);
 
-    for (uint32_t left = tree_audience(t, s) & ~others; left != 0;) {
+    for (uint32_t left = t->open & ~others; left != 0;) {
         uint32_t peer = peers_pop(&left);
         if (s->edges[peer].next < s->marks[MARKS / 2] && tree_pace_is_stuck(c, s, peer))
             stalled |= peer_bit(peer);

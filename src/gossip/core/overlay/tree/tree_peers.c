@@ -73,7 +73,6 @@ uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
     t->refusers &= ~bit;
     t->timed &= ~bit;
     tree_supply_forget(c, peer);
-    t->modern = c->links[link.ix].reads_streams ? t->modern | bit : t->modern & ~bit;
     t->urgent |= owes_reset ? bit : 0;
     tree_peer_reset(c, peer);
     return peer;
@@ -103,7 +102,6 @@ static void close_peer(struct hs_core *c, uint32_t peer)
     t->reads_paths &= t->open;
     t->unintroduced &= t->open;
     t->backlog &= t->open;
-    t->modern &= t->open;
     t->chosen &= t->open;
     t->is_choice_due = true;
     tree_supply_forget(c, peer);

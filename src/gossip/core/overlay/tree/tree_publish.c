@@ -58,11 +58,8 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
 static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs_publish *messages,
                             uint32_t max)
 {
-    struct hs_run run = {.key = s->key,
-                         .incarnation = s->incarnation,
-                         .first = s->next,
-                         .stable = s->stable,
-                         .is_sole_copy = true};
+    struct hs_run run = {
+        .key = s->key, .incarnation = s->incarnation, .first = s->next, .stable = s->stable};
     uint32_t len = HS_RUN_HDR_LEN;
 
     do
@@ -111,7 +108,7 @@ void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n)
 
     c->mesh.tree->sources[false].is_shared = true;
     for (uint32_t i = 0; i < n; i++, frames += hs_get32(frames + HS_OFF_TOTLEN)) {
-        frames[HS_OFF_MESH] = HS_MESH_SPARSE; /* or version 1.3 ignores the sequence number */
+        frames[HS_OFF_MESH] = HS_MESH_SPARSE; /* or 1.10.0 delivers the message twice */
         hs_put64(frames + HS_OFF_PUBLISH_INCARNATION, s->incarnation);
         hs_put64(frames + HS_OFF_PUBLISH_END, s->next - n + i + 1);
     }

@@ -192,7 +192,7 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     tree_pace_advance(c, s);
     uint32_t listeners = tree_listeners(c, s), orphans = s->heard & ~s->attached;
 
-    for (uint32_t left = tree_audience(t, s) & (listeners | orphans); left != 0;) {
+    for (uint32_t left = t->open & (listeners | orphans); left != 0;) {
         uint32_t peer = peers_pop(&left);
         lacking |= s->edges[peer].next < position ? peer_bit(peer) : 0;
     }

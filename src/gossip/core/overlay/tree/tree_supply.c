@@ -24,7 +24,7 @@ static void announce_after_suspicion(struct hs_core *c, struct stream *s)
 }
 
 /* After a suspicion, a peer may have lost both parent and standby. Pending announcements leave at
- * once. Only the major streams are announced again, except to older versions in other zones. */
+ * once. Only the major streams are announced again, except to peers that are not supplied. */
 void core_tree_announce_active(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;

@@ -86,14 +86,14 @@ START_TEST(a_drain_reaches_the_record_before_the_save_ends)
 }
 END_TEST
 
-START_TEST(a_summary_follows_the_plain_list_that_older_versions_read)
+/* Release 1.10.0 fills the list. */
+START_TEST(a_summary_replaces_the_plain_list_before_it)
 {
+    static const char data[] = "\0" PASSING "\0" SUMMARY;
+
     start_sparse(solo_topo(3));
-    command((struct hs_cmd){.type = HS_CMD_SERVICES,
-                            .offer = &(struct hs_offer){.services = SUMMARY, .fallback = PASSING}});
-    struct member_texts texts = own_record_texts();
-    ck_assert_str_eq(texts.services, SUMMARY);
-    ck_assert_str_eq(texts.tags + strlen(texts.tags) + 2, PASSING);
+    core_services_read(s.core, PEER, data, sizeof(data));
+    ck_assert_str_eq(core_services_of(s.core, PEER)->text, SUMMARY);
 }
 END_TEST
 
@@ -105,7 +105,6 @@ START_TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
 
     start_cluster(solo_topo(2));
     command((struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = true});
-    peers[PEER].reads_folded = true;
     peers[PEER].tags_stamp = HS_STAMP_ASKS;
     pings(h);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).ext_n, 0); /* the PING showed no extensions */
@@ -154,7 +153,7 @@ int main(void)
     tcase_add_test(tc, a_malformed_list_counts_as_empty_and_keeps_the_tags);
     tcase_add_loop_test(tc, only_the_end_of_a_passing_instance_is_relayed_at_once, 0, 3);
     tcase_add_test(tc, a_drain_reaches_the_record_before_the_save_ends);
-    tcase_add_test(tc, a_summary_follows_the_plain_list_that_older_versions_read);
+    tcase_add_test(tc, a_summary_replaces_the_plain_list_before_it);
     tcase_add_test(tc, a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for);
     tcase_add_loop_test(tc, a_record_without_a_valid_list_has_no_services_and_no_drain, 0, 3);
     suite_add_tcase(suite, tc);

@@ -6,8 +6,7 @@
 /* What node 1 sends in bytes 2216 to 2223. */
 #define STOCK UINT64_C(0)
 #define CHECKSUM UINT64_C(0x9d3f6c01a47be202)
-#define OLDER ((uint64_t)HS_ABLE_STREAMS << 8 | HS_MESH_CAPABLE)
-#define CURRENT (UINT64_C(1) << 56 | OLDER)
+#define CURRENT (UINT64_C(1) << 56 | HS_ABLE_STREAMS << 8 | HS_MESH_CAPABLE)
 
 static struct solo s;
 
@@ -15,6 +14,7 @@ static void heartbeat(struct hs_link l, uint16_t type, uint64_t marks, bool is_f
 {
     solo_header(&s, 1);
     hs_put64(s.frame + HS_OFF_READS_FOLDED, marks);
+    solo_complete_marks(s.frame);
     hs_wire_finish(s.frame, type, 0, 0, HS_HDR_LEN);
     if (is_folded)
         hs_wire_fold_marks(s.frame);
@@ -26,7 +26,7 @@ static bool has_marks(uint16_t type)
 {
     const uint8_t *frame = solo_msg(&s, type, 0).frame;
 
-    ck_assert(hs_wire_marks(frame).reads_folded);
+    ck_assert(hs_wire_marks(frame).is_hearsay && !hs_wire_is_too_old(frame));
     return hs_get64(frame + HS_OFF_READS_FOLDED) != 0;
 }
 
@@ -43,11 +43,9 @@ static void teardown(void)
 
 static const struct {
     uint64_t marks;
-    bool is_folded, is_hearsay, is_older;
+    bool is_folded, is_hearsay;
 } PEERS[] = {
-    {STOCK, false, false, false},  {CHECKSUM, false, false, false}, {OLDER, false, true, true},
-    {CURRENT, false, true, false}, {CURRENT, true, true, false},
-};
+    {STOCK, false, false}, {CHECKSUM, false, false}, {CURRENT, false, true}, {CURRENT, true, true}};
 
 START_TEST(a_reply_has_marks_only_for_hearsayd)
 {
@@ -56,14 +54,11 @@ START_TEST(a_reply_has_marks_only_for_hearsayd)
 }
 END_TEST
 
-START_TEST(only_an_older_hearsayd_gets_the_first_ping_again)
+START_TEST(a_node_without_tags_does_not_repeat_its_first_ping)
 {
     struct hs_link to = solo_connect(&s, 1);
 
     ck_assert(!has_marks(HS_MSG_PING));
-    heartbeat(to, HS_MSG_PONG, PEERS[_i].marks, PEERS[_i].is_folded);
-    ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), PEERS[_i].is_older);
-    ck_assert(!PEERS[_i].is_older || has_marks(HS_MSG_PING));
     heartbeat(to, HS_MSG_PONG, PEERS[_i].marks, PEERS[_i].is_folded);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), 0);
 }
@@ -77,17 +72,17 @@ START_TEST(a_node_with_tags_sends_its_stamp_once_the_peer_has_answered)
 }
 END_TEST
 
-START_TEST(a_new_link_starts_with_marks_only_for_an_older_hearsayd)
+START_TEST(a_new_link_starts_with_folded_marks)
 {
     heartbeat(solo_accept(&s), HS_MSG_PING, PEERS[_i].marks, PEERS[_i].is_folded);
     solo_connect(&s, 1);
-    ck_assert_int_eq(has_marks(HS_MSG_PING), PEERS[_i].is_older);
+    ck_assert(!has_marks(HS_MSG_PING));
 }
 END_TEST
 
-START_TEST(a_server_that_replaces_an_older_hearsayd_gets_no_marks)
+START_TEST(a_server_that_replaces_a_hearsayd_gets_no_marks)
 {
-    heartbeat(solo_accept(&s), HS_MSG_PING, OLDER, false);
+    heartbeat(solo_accept(&s), HS_MSG_PING, CURRENT, false);
     heartbeat(solo_accept(&s), HS_MSG_PING, STOCK, false);
     ck_assert(!has_marks(HS_MSG_PONG));
     solo_connect(&s, 1);
@@ -95,14 +90,14 @@ START_TEST(a_server_that_replaces_an_older_hearsayd_gets_no_marks)
 }
 END_TEST
 
-START_TEST(a_publish_has_marks_only_for_an_older_hearsayd)
+START_TEST(a_publish_has_folded_marks)
 {
     struct hs_publish p = {.channel = (const uint8_t *)"c", .channel_len = 1};
 
     p.message = p.channel;
-    heartbeat(solo_connect(&s, 1), HS_MSG_PONG, _i == 0 ? CHECKSUM : HS_MESH_CAPABLE, false);
+    heartbeat(solo_connect(&s, 1), HS_MSG_PONG, _i == 0 ? CHECKSUM : CURRENT, false);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1});
-    ck_assert_int_eq(has_marks(HS_MSG_PUBLISH), _i == 1);
+    ck_assert(!has_marks(HS_MSG_PUBLISH));
 }
 END_TEST
 
@@ -142,10 +137,10 @@ int main(void)
     TCase *t = tcase_create("marks");
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_loop_test(t, a_reply_has_marks_only_for_hearsayd, 0, peers_n);
-    tcase_add_loop_test(t, only_an_older_hearsayd_gets_the_first_ping_again, 0, peers_n);
-    tcase_add_loop_test(t, a_new_link_starts_with_marks_only_for_an_older_hearsayd, 0, peers_n);
-    tcase_add_test(t, a_server_that_replaces_an_older_hearsayd_gets_no_marks);
-    tcase_add_loop_test(t, a_publish_has_marks_only_for_an_older_hearsayd, 0, 2);
+    tcase_add_loop_test(t, a_node_without_tags_does_not_repeat_its_first_ping, 0, peers_n);
+    tcase_add_loop_test(t, a_new_link_starts_with_folded_marks, 0, peers_n);
+    tcase_add_test(t, a_server_that_replaces_a_hearsayd_gets_no_marks);
+    tcase_add_loop_test(t, a_publish_has_folded_marks, 0, 2);
     tcase_add_test(t, a_node_with_tags_sends_its_stamp_once_the_peer_has_answered);
     tcase_add_test(t, a_named_cluster_sends_marks_at_once);
     tcase_add_test(t, folding_keeps_the_marks_and_the_numbers);

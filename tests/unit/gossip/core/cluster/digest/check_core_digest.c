@@ -39,6 +39,7 @@ static struct hs_view answer_to(uint64_t shown, struct hs_link from)
 
     solo_digest(&s, &h, NULL);
     hs_put64(s.frame + HS_OFF_MEMBERS, shown);
+    s.frame[HS_OFF_READS_FOLDED] = s.frame[HS_OFF_READS_ASKS] = shown != 0;
     solo_digest_arrives(&s, from);
     s.now.mono.ms++;
     solo_digest_arrives(&s, from);

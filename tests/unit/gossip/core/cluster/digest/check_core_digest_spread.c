@@ -60,6 +60,7 @@ static void arrives(struct hs_link l, uint16_t type, const struct hs_hdr *h, uin
 {
     hs_wire_build_hdr(s.frame, h);
     hs_put64(s.frame + HS_OFF_MEMBERS, shown);
+    solo_complete_marks(s.frame);
     hs_wire_finish(s.frame, type, 0, 0, HS_HDR_LEN);
     solo_digest_arrives(&s, l);
 }

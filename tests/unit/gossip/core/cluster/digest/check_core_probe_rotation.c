@@ -45,6 +45,7 @@ static void says(uint16_t type, uint16_t ix, bool ours)
     h.mflags = HS_MFLAG_EXT_DATA;
     hs_wire_build_hdr(s.frame, &h);
     hs_put64(s.frame + HS_OFF_MEMBERS, ours ? s.core->members.hash : 0);
+    solo_complete_marks(s.frame);
     hs_wire_finish(s.frame, type, 0, 0, HS_HDR_LEN);
     solo_digest_arrives(&s, cold_of(s.core, ix)->outbound);
 }
@@ -242,6 +243,7 @@ static void is_told_of_a_miss(uint16_t ix)
     h.cport = (uint16_t)(17000 + by);
     hs_wire_build_hdr(s.frame, &h);
     hs_put64(s.frame + HS_OFF_MEMBERS, s.core->members.hash);
+    solo_complete_marks(s.frame);
     hs_wire_put_gossip(s.frame + HS_HDR_LEN, &g);
     hs_wire_finish(s.frame, HS_MSG_PONG, 1, 0, HS_HDR_LEN + HS_GOSSIP_LEN);
     solo_digest_arrives(&s, cold_of(s.core, by)->outbound);

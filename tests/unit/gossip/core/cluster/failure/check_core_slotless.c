@@ -19,6 +19,7 @@ static void header(uint16_t ix)
     h.config_epoch = h.current_epoch = ix;
     hs_wire_build_hdr(s.frame, &h);
     s.frame[HS_OFF_ABILITIES] = is_marked[ix] ? HS_ABLE_SLOTLESS : 0;
+    solo_complete_marks(s.frame);
 }
 
 static void pong(uint16_t ix, bool reports)

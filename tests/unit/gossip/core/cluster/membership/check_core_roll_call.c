@@ -9,7 +9,6 @@ static void start(struct hs_topo *boot)
 {
     start_cluster(boot);
     peers[PEER].abilities = HS_ABLE_SLOTLESS;
-    peers[PEER].reads_folded = true;
     pings(header_of(PEER));
     answers(PEER, header_of(PEER));
 }

@@ -16,7 +16,6 @@ static void start_with_direct_member(bool is_linked)
 {
     start_sparse(three_voters_among(NODES));
     peers[MEMBER].mesh = HS_MESH_NONE;
-    peers[MEMBER].reads_folded = false;
     pings(header_of(MEMBER));
     ck_assert(!is_overlay(s.core, MEMBER));
     if (is_linked)

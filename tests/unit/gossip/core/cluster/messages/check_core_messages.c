@@ -232,7 +232,7 @@ static uint64_t told_seconds(void)
 }
 
 /* Not for longer: else two nodes that tell each other in turn keep a ban alive for ever, as
- * long as a third one, of an older version, goes on telling of the node. */
+ * long as a third one, an older server, goes on telling of the node. */
 START_TEST(a_forgotten_node_is_told_of_with_the_seconds_that_are_left)
 {
     struct hs_cmd forget = {.type = HS_CMD_FORGET, .id = solo_id(OTHER)};

@@ -58,49 +58,37 @@ START_TEST(a_node_among_redis_servers_starts_no_stream)
 }
 END_TEST
 
-/* The peer is a version 1.3 node that reads light frames. */
-static struct hs_link connect_older_peer(void)
+START_TEST(a_server_that_has_answered_gets_light_copies_and_a_hearsayd_none)
 {
     struct hs_hdr h = header_of(PEER);
 
+    start(3, HS_MESH_NODES);
     h.flags |= HS_NODE_LIGHT;
-    peers[PEER].mesh = HS_MESH_CAPABLE;
+    peers[PEER].mesh = _i == 0 ? HS_MESH_NONE : HS_MESH_CAPABLE;
     pings(h);
-    return answers(PEER, h);
-}
-
-static const struct {
-    uint32_t nodes_n, mesh_nodes;
-    bool is_numbered;
-} sizes[] = {{3, HS_MESH_NODES, false}, {HS_MESH_NODES / 2, HS_MESH_NODES, true}, {3, 4, true}};
-
-START_TEST(an_older_peer_gets_light_copies_unless_it_may_soon_use_the_tree)
-{
-    start(sizes[_i].nodes_n, sizes[_i].mesh_nodes);
-    struct hs_link l = connect_older_peer();
-    meet_stranger(false); /* the fourth node starts the sparse mesh in the last case */
-    const uint8_t *copy = copies_on(l);
-    ck_assert_int_eq(hs_get32(copy + HS_OFF_TOTLEN) > HS_HDR_LEN, sizes[_i].is_numbered);
+    const uint8_t *copy = copies_on(answers(PEER, h));
+    ck_assert(_i == 0 ? hs_get32(copy + HS_OFF_TOTLEN) < HS_HDR_LEN : copy == NULL);
 }
 END_TEST
 
 START_TEST(a_mesh_neighbour_without_a_record_gets_no_copy)
 {
     start(3, HS_MESH_NODES);
-    struct hs_link l = connect_older_peer();
+    struct hs_link l = is_dialled(PEER); /* no header shows that the peer takes part in the trees */
+    peers[PEER].mesh = HS_MESH_CAPABLE;
+    pings(header_of(PEER));
     relays_status(2, HS_MESH_ALIVE, 0);
     ck_assert_ptr_null(copies_on(l));
 }
 END_TEST
 
-START_TEST(the_marks_of_a_copy_are_folded_only_for_redis_in_an_unnamed_cluster)
+START_TEST(the_marks_of_a_copy_are_folded_only_in_an_unnamed_cluster)
 {
     bool is_named = _i == 1;
 
     s.conf.cluster_name = is_named;
     start(3, HS_MESH_NODES);
     struct hs_link redis = answers(2, header_of(2));
-    connect_older_peer();
     ck_assert_int_eq(hs_get64(copies_on(redis) + HS_OFF_READS_FOLDED) != 0, is_named);
 }
 END_TEST
@@ -122,16 +110,13 @@ static bool is_delivered(uint16_t type, uint64_t end, uint32_t message_len)
 }
 
 static const struct {
-    uint32_t mesh_nodes;
     uint16_t type;
     uint8_t mesh;
-} unnumbered[] = {{HS_MESH_NODES, HS_MSG_PUBLISHSHARD, HS_MESH_SPARSE},
-                  {HS_MESH_NODES, HS_MSG_PUBLISH, HS_MESH_CAPABLE},
-                  {0, HS_MSG_PUBLISH, HS_MESH_SPARSE}};
+} unnumbered[] = {{HS_MSG_PUBLISHSHARD, HS_MESH_SPARSE}, {HS_MSG_PUBLISH, HS_MESH_NONE}};
 
 START_TEST(a_copy_that_no_tree_carries_is_delivered_whatever_its_number)
 {
-    start(2, unnumbered[_i].mesh_nodes);
+    start(2, HS_MESH_NODES);
     connects(PEER);
     peers[PEER].mesh = unnumbered[_i].mesh;
     ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
@@ -144,18 +129,8 @@ START_TEST(the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree)
     start(2, HS_MESH_NODES);
     connects(PEER);
     peers[PEER].mesh = HS_MESH_SPARSE;
-    peers[PEER].abilities = HS_ABLE_STREAMS;
     ck_assert(!is_delivered(HS_MSG_PUBLISH, 1, 1));
     ck_assert(is_delivered(HS_MSG_PUBLISH, 0, 1));
-}
-END_TEST
-
-START_TEST(a_copy_too_long_for_the_buffer_is_delivered_once_and_not_offered)
-{
-    start_sparse(solo_topo(2));
-    ck_assert(is_delivered(HS_MSG_PUBLISH, 1, BLOCK_BYTES));
-    ck_assert(!is_delivered(HS_MSG_PUBLISH, 1, BLOCK_BYTES));
-    ck_assert_uint_eq(s.core->mesh.tree->streams[0].oldest, 1);
 }
 END_TEST
 
@@ -170,30 +145,17 @@ static void peer_offers(uint32_t n)
     solo_frame(&s, peers[PEER].in, len);
 }
 
-START_TEST(a_copy_behind_a_gap_waits_for_the_parent)
+START_TEST(a_node_outside_the_mesh_delivers_runs)
 {
-    start_sparse(solo_topo(2));
-    peer_offers(3);
-    ck_assert(!is_delivered(HS_MSG_PUBLISH, 3, 1));
-    ck_assert(is_delivered(HS_MSG_PUBLISH, 1, 1));
-    ck_assert_uint_eq(s.core->counters[COUNT_mesh_relays_dropped], 0);
-}
-END_TEST
-
-START_TEST(a_node_outside_the_mesh_delivers_only_runs_without_a_direct_copy)
-{
-    bool is_sole_copy = _i == 1;
-
     start(2, 0);
+    peers[PEER].abilities = HS_ABLE_STREAMS;
     pings(header_of(PEER));
     peer_offers(1);
-    struct hs_run run = {.key = tree_key_of(s.core, PEER),
-                         .incarnation = INCARNATION,
-                         .messages_n = 1,
-                         .is_sole_copy = is_sole_copy};
+    struct hs_run run = {
+        .key = tree_key_of(s.core, PEER), .incarnation = INCARNATION, .messages_n = 1};
     solo_frame(&s, peers[PEER].in,
                hs_wire_build_run(s.frame, &run, &(struct hs_publish){payload, payload, 1, 1}));
-    ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), is_sole_copy);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 1);
 }
 END_TEST
 
@@ -206,15 +168,12 @@ int main(void)
     tcase_add_loop_test(tc, a_peer_that_has_not_answered_yet_gets_numbered_copies, 0, 2);
     tcase_add_test(tc, a_handshake_gets_no_copy);
     tcase_add_test(tc, a_node_among_redis_servers_starts_no_stream);
-    tcase_add_loop_test(tc, an_older_peer_gets_light_copies_unless_it_may_soon_use_the_tree, 0, 3);
+    tcase_add_loop_test(tc, a_server_that_has_answered_gets_light_copies_and_a_hearsayd_none, 0, 2);
     tcase_add_test(tc, a_mesh_neighbour_without_a_record_gets_no_copy);
-    tcase_add_loop_test(tc, the_marks_of_a_copy_are_folded_only_for_redis_in_an_unnamed_cluster, 0,
-                        2);
-    tcase_add_loop_test(tc, a_copy_that_no_tree_carries_is_delivered_whatever_its_number, 0, 3);
+    tcase_add_loop_test(tc, the_marks_of_a_copy_are_folded_only_in_an_unnamed_cluster, 0, 2);
+    tcase_add_loop_test(tc, a_copy_that_no_tree_carries_is_delivered_whatever_its_number, 0, 2);
     tcase_add_test(tc, the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree);
-    tcase_add_test(tc, a_copy_too_long_for_the_buffer_is_delivered_once_and_not_offered);
-    tcase_add_test(tc, a_copy_behind_a_gap_waits_for_the_parent);
-    tcase_add_loop_test(tc, a_node_outside_the_mesh_delivers_only_runs_without_a_direct_copy, 0, 2);
+    tcase_add_test(tc, a_node_outside_the_mesh_delivers_runs);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

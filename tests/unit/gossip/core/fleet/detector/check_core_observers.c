@@ -50,7 +50,7 @@ START_TEST(a_stranger_and_the_suspect_itself_cannot_report)
 }
 END_TEST
 
-START_TEST(a_report_counts_for_the_current_record_or_for_a_round_of_version_1_4)
+START_TEST(a_report_counts_for_the_current_record_or_for_a_round_outside_a_fleet)
 {
     start_with_suspect(MEMBERS);
     report_arrives_in(peers[SUSPECT].version - 2, 3);
@@ -346,7 +346,7 @@ int main(void)
 
     tcase_add_checked_fixture(t, prepare_fleet, stop);
     tcase_add_test(t, a_stranger_and_the_suspect_itself_cannot_report);
-    tcase_add_test(t, a_report_counts_for_the_current_record_or_for_a_round_of_version_1_4);
+    tcase_add_test(t, a_report_counts_for_the_current_record_or_for_a_round_outside_a_fleet);
     tcase_add_loop_test(t, a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal, 0,
                         sizeof(bitmaps) / sizeof(bitmaps[0]));
     tcase_add_test(t, a_short_buffer_gets_the_first_accuser_and_the_full_count);

@@ -9,7 +9,7 @@ static void setup_child(void)
 {
     setup();
     holds(0, 0, 2);
-    ck_assert_uint_eq(announced_to(0).flags, RESENDS);
+    ck_assert_uint_eq(announced_to(0).flags, RESENDS | HS_TREE_IDLE);
     ck_assert_uint_eq(run_arrives(0, 0, 2, 1), 2);
 }
 
@@ -39,7 +39,7 @@ START_TEST(only_children_get_payloads_and_the_others_one_prompt_offer)
 }
 END_TEST
 
-START_TEST(announcements_reach_every_peer_and_then_the_timer_stops)
+START_TEST(announcements_reach_every_peer_but_the_sender_and_then_the_timer_stops)
 {
     uint32_t told = 0;
 
@@ -49,7 +49,7 @@ START_TEST(announcements_reach_every_peer_and_then_the_timer_stops)
         for (uint32_t k = 0; k < PEERS; k++)
             told |= announced_to(k).next == 3 ? peer_bit(k) : 0;
     }
-    ck_assert_uint_eq(told, peer_bit(PEERS) - 1);
+    ck_assert_uint_eq(told, peer_bit(1) | peer_bit(2));
     ck_assert_int_eq(core_tree_tick_at(s.core), NEVER);
 }
 END_TEST
@@ -57,7 +57,7 @@ END_TEST
 START_TEST(a_node_whose_parent_closes_asks_all_peers_at_once)
 {
     close_peer(0);
-    ck_assert_uint_eq(announced_to(1).flags, HS_TREE_ORPHAN);
+    ck_assert_uint_eq(announced_to(1).flags, HS_TREE_ORPHAN | HS_TREE_SINCE_JOIN);
     holds(1, 3, 9);
     ck_assert_uint_eq(stream()->parent, NO_PEER);
     holds(2, 2, 9);
@@ -112,7 +112,7 @@ START_TEST(a_new_incarnation_ends_the_old_stream_and_counts_its_rest)
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 7);
     ck_assert_uint_eq(run_arrives(0, 0, 1, 1), 0);
     holds(0, 0, 9);
-    ck_assert_uint_eq(announced_to(0).incarnation, INCARNATION + 1);
+    ck_assert_uint_eq(announced_without(0, HS_TREE_ENDED).incarnation, INCARNATION + 1);
 }
 END_TEST
 
@@ -193,7 +193,7 @@ END_TEST
 START_TEST(a_peer_that_starts_afresh_is_no_child_and_hears_everything_again)
 {
     grafts(1, 2);
-    hs_wire_finish_tree(s.frame, 0, true, HS_TREE_HDR_LEN);
+    hs_wire_finish_tree(s.frame, 0, USUAL_FLAGS | HS_TREE_RESET, HS_TREE_HDR_LEN);
     solo_frame(&s, link_of(1), HS_TREE_HDR_LEN);
     ck_assert_uint_eq(announced_to(1).next, 2);
     ck_assert_uint_eq(stream()->children, 0);
@@ -253,9 +253,7 @@ START_TEST(a_new_member_is_offered_the_messages_since_it_joined)
 {
     pass_calm_ms(100);
     run_arrives(0, 2, 3, 1);
-    abilities = HS_ABLE_STREAMS;
     connect_peer(PEERS);
-    abilities = 0;
     struct hs_announcement a = announced_to(PEERS);
 
     ck_assert_uint_eq(a.held_n, 3);
@@ -349,7 +347,7 @@ int main(void)
     tcase_add_checked_fixture(t, setup_child, teardown);
     tcase_add_test(t, a_message_is_delivered_once_and_never_after_a_gap);
     tcase_add_test(t, only_children_get_payloads_and_the_others_one_prompt_offer);
-    tcase_add_test(t, announcements_reach_every_peer_and_then_the_timer_stops);
+    tcase_add_test(t, announcements_reach_every_peer_but_the_sender_and_then_the_timer_stops);
     tcase_add_test(t, a_node_whose_parent_closes_asks_all_peers_at_once);
     tcase_add_test(t, a_peer_without_a_parent_hears_of_messages_at_once);
     tcase_add_test(t, a_silent_parent_is_replaced_after_the_repair_period);

@@ -118,7 +118,6 @@ static struct stream_digest meet_new_peer(int64_t after_ms)
 {
     struct stream_digest digest;
 
-    abilities = HS_ABLE_STREAMS;
     configure();
     s.opts.nodes_max = 2 * HS_TREE_DIGEST_PARTS;
     start_with_peers(solo_topo(NODES), 1);
@@ -199,6 +198,7 @@ START_TEST(a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of
     start_with_peers(solo_topo(is_large ? 40 : 32), 2);
     runs_arrive(20, 50);
     publish(1);
+    gets_elsewhere(PARENT, own_stream(tree()));
     follows(STANDBY, own_stream(tree()), 0);
     runs_arrive(20, 45);
     ck_assert(hs_core_may_publish(s.core, 1));

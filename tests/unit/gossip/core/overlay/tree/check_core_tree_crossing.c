@@ -20,8 +20,7 @@ static void start_behind_a_far_peer(void)
 
 static void notifies(uint32_t k, uint64_t number)
 {
-    announces(
-        k, (struct hs_announcement){.flags = HS_TREE_NOTICE, .next = number, .has_path = true}, 0);
+    announces(k, (struct hs_announcement){.flags = HS_TREE_NOTICE, .next = number}, 0);
 }
 
 /* The number of the notice that the last step sent to the peer, or 0. */
@@ -123,7 +122,6 @@ START_TEST(only_a_gate_takes_a_first_offer_from_another_zone_at_once)
 {
     bool is_gate = _i == 0;
 
-    abilities = HS_ABLE_STREAMS;
     setup();
     s.core->mesh.gate_arc = is_gate ? UINT64_MAX : 1;
     move_away(OTHER);
@@ -150,7 +148,7 @@ END_TEST
 static void add_streams(uint64_t n)
 {
     for (uint64_t key = 1; key <= n; key++)
-        announces(PARENT, (struct hs_announcement){.key = key, .has_path = true}, 0);
+        announces(PARENT, (struct hs_announcement){.key = key}, 0);
 }
 
 /* The node has few streams, or many. */
@@ -171,7 +169,6 @@ START_TEST(one_of_many_streams_has_a_notice_only_if_its_first_run_is_late)
 {
     int64_t noticed_ms = -1;
 
-    abilities = HS_ABLE_STREAMS;
     setup();
     add_streams(MANY);
     move_away(OTHER);
@@ -193,7 +190,6 @@ START_TEST(a_slow_frame_visits_only_the_streams_that_enter_at_this_node)
 {
     struct hs_event slow = {.type = HS_EV_RECEIVING};
 
-    abilities = HS_ABLE_STREAMS;
     setup();
     add_streams(MANY);
     move_away(OTHER);

@@ -9,9 +9,7 @@ static void sends_digest(uint32_t k, bool is_different)
     struct stream_digest own;
 
     tree_digest(s.core, &own);
-    announces(k,
-              (struct hs_announcement){
-                  .flags = HS_TREE_DIGEST, .key = own.idle + is_different, .has_path = true},
+    announces(k, (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = own.idle + is_different},
               0);
 }
 
@@ -25,7 +23,7 @@ static const struct {
     {2, 3, 0, true},
     {1, 4, 0, false},               /* an equal path */
     {0, 1, 0, false},               /* the path of an earlier message */
-    {1, HS_PATH_UNKNOWN, 0, false}, /* behind an older version */
+    {1, HS_PATH_UNKNOWN, 0, false}, /* behind a member without a known path */
     {1, 1, HS_TREE_ORPHAN, false},
     {1, 1, HS_TREE_PARENT, false},
 };
@@ -177,7 +175,6 @@ END_TEST
 
 START_TEST(a_brief_announcement_of_an_unknown_stream_is_repeated_in_full)
 {
-    abilities = HS_ABLE_STREAMS;
     setup();
     briefs(PARENT, 7);
     ck_assert(told_to(PARENT).flags == HS_TREE_BRIEF && told_to(PARENT).next == 0);
@@ -202,17 +199,15 @@ END_TEST
 
 START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
 {
-    enum { EQUAL, DIFFERENT, OLDER_VERSION, SILENT };
+    enum { EQUAL, DIFFERENT, SILENT };
 
     start_attached();
     pass_calm_ms(IDLE_MS);
     connect_peer(PEERS);
     ck_assert_uint_eq(told_to(PEERS).key, 0);
-    if (_i == OLDER_VERSION)
-        announces(PEERS, (struct hs_announcement){.key = KEY + 1}, 0);
-    else if (_i != SILENT)
+    if (_i != SILENT)
         sends_digest(PEERS, _i == DIFFERENT);
-    ck_assert_uint_eq(told_to(PEERS).next, _i == DIFFERENT || _i == OLDER_VERSION);
+    ck_assert_uint_eq(told_to(PEERS).next, _i == DIFFERENT);
     ck_assert_int_eq(ms_until_told(PEERS, 2000), _i == SILENT ? 1000 : -1);
 }
 END_TEST
@@ -238,7 +233,7 @@ int main(void)
     tcase_add_test(t, an_idle_stream_is_in_no_tick);
     tcase_add_test(t, a_brief_announcement_of_an_unknown_stream_is_repeated_in_full);
     tcase_add_test(t, a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_parent);
-    tcase_add_loop_test(t, a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, 0, 4);
+    tcase_add_loop_test(t, a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, 0, 3);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -36,8 +36,8 @@ static uint32_t publish_until_held(void)
 {
     uint32_t n = 0;
 
-    /* Peers of version 1.3 see no tickets, so the large window is ours at once. */
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = MESSAGE});
+    ticket_spreads(PEERS);
     for (; hs_core_may_publish(s.core, 0) && n < 1000; n++)
         publish(1, MESSAGE);
     return n;
@@ -83,6 +83,7 @@ START_TEST(a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint
     s.acts.bytes_max = sizeof(run_frame);
     publish(1, 10);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = MESSAGE});
+    ticket_spreads(PEERS);
     ck_assert_uint_eq(hs_core_publish_window(s.core), WINDOW_MAX);
     for (uint32_t i = 0; i < 4; i++)
         publish(5, SPACINGS[_i].len);
@@ -113,6 +114,7 @@ END_TEST
 START_TEST(the_publisher_waits_for_a_single_straggler_only_briefly)
 {
     ck_assert_uint_eq(publish_until_held(), IN_WINDOW);
+    gets_elsewhere(2, own());
     reports(0, IN_WINDOW, 0);
     reports(1, IN_WINDOW, 0);
     ck_assert(!hs_core_may_publish(s.core, 0));
@@ -168,6 +170,7 @@ START_TEST(a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_pr
     publish_until_held();
     while (own()->next < BACKLOG)
         publish(1, MESSAGE);
+    gets_elsewhere(2, own());
     reports(1, BACKLOG, BACKLOG);
     reports(0, 0, 0);
     ck_assert_uint_eq(publish_what_fits(MESSAGE), WINDOW_MAX / (MESSAGE + HS_RUN_COST));
@@ -191,7 +194,7 @@ START_TEST(a_stop_waits_until_the_peers_have_the_last_message)
     ck_assert(hs_core_is_flushed(s.core));
     publish(2, 10);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
-    ck_assert_uint_eq(announced_to(0).flags, HS_TREE_ASK);
+    ck_assert_uint_eq(announced_to(0).flags, HS_TREE_ASK | HS_TREE_SINCE_JOIN);
     reports(0, 2, 2);
     reports(1, 2, 2);
     reports(2, 1, 1);
@@ -249,9 +252,10 @@ START_TEST(a_position_is_stable_only_if_the_reports_cover_every_member)
                                 .key = own()->key,
                                 .incarnation = own()->incarnation,
                                 .next = 1,
-                                .lows = {1, 1, 1, 1},
-                                .has_key_sum = true};
+                                .lows = {1, 1, 1, 1}};
 
+    gets_elsewhere(1, own());
+    gets_elsewhere(2, own());
     for (uint16_t node = 1; node < NODES; node++) {
         ck_assert_uint_eq(own()->stable, 0);
         a.key_sum += tree_key_of(s.core, node);
@@ -271,9 +275,10 @@ static bool is_stable_without_the_last_member(void)
                                 .key = own()->key,
                                 .incarnation = own()->incarnation,
                                 .next = next,
-                                .lows = {next, next, next, next},
-                                .has_key_sum = true};
+                                .lows = {next, next, next, next}};
 
+    gets_elsewhere(1, own());
+    gets_elsewhere(2, own());
     for (uint16_t node = 1; node < NODES - 1; node++)
         a.key_sum += tree_key_of(s.core, node);
     announces(0, a, 0);

@@ -36,7 +36,7 @@ START_TEST(a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again)
     holds(PEERS, 0, 1);
     ck_assert_uint_eq(tree()->streams_n, 0);
     mesh_frame(link_of(PEERS), HS_MESH_NEIGHBOUR);
-    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_READS_PATHS);
+    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS);
 }
 END_TEST
 
@@ -64,7 +64,6 @@ END_TEST
 
 START_TEST(the_bytes_of_a_long_frame_are_confirmed_only_on_an_open_link_with_streams)
 {
-    abilities = HS_ABLE_STREAMS;
     connect_peer(PEERS);
     receiving(PEERS);
     ck_assert_uint_eq(tree_flags_to(PEERS), 0);
@@ -171,7 +170,6 @@ START_TEST(a_member_that_joined_over_a_minute_ago_is_offered_the_whole_buffer)
     holds(0, 0, 1);
     run_arrives(0, 0, 1, 1);
     pass_calm_ms(10);
-    abilities = HS_ABLE_STREAMS;
     connect_peer(PEERS);
     solo_tick(&s, RETENTION_MS + 1);
     run_arrives(0, 1, 3, 1);

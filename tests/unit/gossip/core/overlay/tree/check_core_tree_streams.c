@@ -138,7 +138,6 @@ START_TEST(a_peer_that_knows_an_earlier_end_is_told_the_later_end)
 {
     uint64_t told = 0;
 
-    abilities = HS_ABLE_STREAMS;
     start_with_peers(solo_topo(NODES), 1);
     announces(0, (struct hs_announcement){.flags = HS_TREE_ENDED, .next = 9}, 0);
     pass_calm_ms(500);
@@ -158,7 +157,7 @@ START_TEST(a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour)
     run_arrives(0, 0, 1, 1);
     solo_tick(&s, REMEMBER_MS);
     connect_peer(PEERS);
-    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_READS_PATHS);
+    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS);
     ck_assert_uint_eq(announced_to(PEERS).key, 0);
 }
 END_TEST
@@ -173,9 +172,9 @@ static void start_with_many_streams(struct hs_announcement a)
     a.incarnation = INCARNATION;
     a.next = 1;
     for (a.key = MANY; a.key > 0; a.key--) {
-        len += hs_wire_put_announcement(s.frame + len, &a);
+        len += put_announcement(s.frame + len, a);
         if (a.key % 100 == 1) {
-            hs_wire_finish_tree(s.frame, 0, 0, len);
+            hs_wire_finish_tree(s.frame, 0, USUAL_FLAGS, len);
             solo_frame(&s, link_of(0), len);
             len = HS_TREE_HDR_LEN;
         }
@@ -210,6 +209,8 @@ START_TEST(announcements_beyond_one_frame_follow_in_the_next_step)
 {
     start_with_many_streams((struct hs_announcement){.age_ms = 1});
     connect_peer(1);
+    pass_calm_ms(990);
+    solo_tick(&s, 10); /* the peer has sent no digest for a second */
     uint32_t first_n = announcements_to(1);
     ck_assert_uint_lt(first_n, MANY);
     ck_assert_int_le(hs_core_next_tick(s.core).ms, s.now.mono.ms);

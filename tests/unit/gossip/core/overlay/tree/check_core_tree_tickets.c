@@ -28,6 +28,7 @@ START_TEST(the_ticket_of_a_forgotten_member_frees_its_turn)
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(8, false);
     publish_waits(HS_PUBLISH_MAX);
+    ticket_spreads(PEERS);
     pass_calm_ms(200);
     ck_assert(!has_large_window());
     forget_node(RIVAL);
@@ -41,6 +42,7 @@ START_TEST(a_ticket_of_the_wrong_length_holds_no_turn)
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(9, false);
     publish_waits(HS_PUBLISH_MAX);
+    ticket_spreads(PEERS);
     ck_assert(has_large_window());
 }
 END_TEST
@@ -50,6 +52,7 @@ START_TEST(a_ticket_is_read_while_messages_cannot_be_delivered)
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(8, true);
     publish_waits(HS_PUBLISH_MAX);
+    ticket_spreads(PEERS);
     ck_assert(!has_large_window());
     ck_assert_uint_eq(counted(COUNT_tree_runs_refused), 0);
 }
@@ -127,7 +130,7 @@ START_TEST(a_silent_peer_counts_as_one_stall_unless_it_is_receiving_a_long_frame
     ck_assert_uint_eq(hs_core_publish_stalls(s.core), 0);
     for (int ms = 0; ms < STUCK_MS; ms += 100) {
         pass_calm_ms(100);
-        hs_wire_finish_tree(s.frame, 0, HS_TREE_RECEIVING, HS_TREE_HDR_LEN);
+        hs_wire_finish_tree(s.frame, 0, USUAL_FLAGS | HS_TREE_RECEIVING, HS_TREE_HDR_LEN);
         solo_frame(&s, link_of(0), HS_TREE_HDR_LEN);
     }
     ck_assert_uint_eq(hs_core_publish_stalls(s.core), PEERS - 1);

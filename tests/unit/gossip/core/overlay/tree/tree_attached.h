@@ -9,17 +9,15 @@ enum { PARENT, STANDBY, OTHER }; /* the peers */
 
 static inline void tells(uint32_t k, uint64_t next, uint32_t path, uint8_t flags)
 {
-    announces(
-        k,
-        (struct hs_announcement){
-            .flags = flags, .next = next, .held_n = (uint32_t)next, .path = path, .has_path = true},
-        0);
+    announces(k,
+              (struct hs_announcement){
+                  .flags = flags, .next = next, .held_n = (uint32_t)next, .path = path},
+              0);
 }
 
 static inline void briefs(uint32_t k, uint64_t next)
 {
-    announces(k, (struct hs_announcement){.flags = HS_TREE_BRIEF, .next = next, .has_path = true},
-              0);
+    announces(k, (struct hs_announcement){.flags = HS_TREE_BRIEF, .next = next}, 0);
 }
 
 /* The stream's notice or announcement that the last step sent to the peer; its key is 0 for none.
@@ -69,7 +67,6 @@ static inline int64_t ms_until_parent(uint32_t k)
 /* The core has one message, by a path of 5 through its parent. The other paths are longer. */
 static inline void start_attached(void)
 {
-    abilities = HS_ABLE_STREAMS;
     setup();
     for (uint32_t k = 0; k < PEERS; k++)
         tells(k, 0, HS_PATH_UNKNOWN, HS_TREE_ORPHAN);

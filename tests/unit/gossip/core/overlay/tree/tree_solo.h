@@ -10,8 +10,7 @@
 
 enum { KEY = 77, INCARNATION = 5, PEERS = 3, NODES = PEERS_MAX + 2 };
 
-static uint8_t abilities; /* of the peers that connect from now on; 0 for version 1.3 */
-static uint64_t stable;   /* of the runs that arrive from now on */
+static uint64_t stable; /* of the runs that arrive from now on */
 static uint8_t run_frame[HS_FRAME_FLOOR];
 
 static inline struct tree *tree(void)
@@ -33,7 +32,6 @@ static inline struct hs_link link_of(uint32_t k)
 static inline void connect_without_greeting(uint32_t k)
 {
     peers[k + 1].mesh = HS_MESH_SPARSE;
-    peers[k + 1].abilities = abilities;
     pings(header_of(k + 1));
 }
 
@@ -74,7 +72,6 @@ static inline void setup(void)
 static inline void teardown(void)
 {
     stop();
-    abilities = 0;
     stable = 0;
 }
 
@@ -85,15 +82,47 @@ static inline void pass_calm_ms(int64_t ms)
         solo_tick(&s, 10);
 }
 
-static inline void announces(uint32_t k, struct hs_announcement a, uint32_t received)
+/* The flags of every tree frame of a peer that has read a tree frame of the core. */
+enum { USUAL_FLAGS = HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS | HS_TREE_PATHS };
+
+static inline uint32_t put_announcement(uint8_t *dst, struct hs_announcement a)
 {
     a.key = a.key == 0 ? KEY : a.key;
     a.incarnation = a.incarnation == 0 ? INCARNATION : a.incarnation;
-    uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(s.frame + HS_TREE_HDR_LEN, &a);
-    uint8_t flags = a.has_path ? HS_TREE_READS_PATHS | HS_TREE_PATHS : 0;
+    a.has_path = a.has_key_sum = true;
+    return hs_wire_put_announcement(dst, &a);
+}
 
-    hs_wire_finish_tree(s.frame, received, flags | (a.has_key_sum ? HS_TREE_KEY_SUMS : 0), len);
+static inline void announces(uint32_t k, struct hs_announcement a, uint32_t received)
+{
+    uint32_t len = HS_TREE_HDR_LEN + put_announcement(s.frame + HS_TREE_HDR_LEN, a);
+
+    hs_wire_finish_tree(s.frame, received, USUAL_FLAGS, len);
     solo_frame(&s, link_of(k), len);
+}
+
+/* The peer has the core's own stream up to its end, from another parent. */
+static inline void gets_elsewhere(uint32_t k, const struct stream *own)
+{
+    announces(k,
+              (struct hs_announcement){
+                  .key = own->key, .incarnation = own->incarnation, .next = own->next},
+              0);
+}
+
+/* The core's last ticket reaches the first n peers, which are its children. */
+static inline void ticket_spreads(uint32_t peers_n)
+{
+    const struct stream *own = source_of(tree(), true);
+
+    for (uint32_t k = 0; own != NULL && k < peers_n; k++)
+        announces(k,
+                  (struct hs_announcement){.flags = HS_TREE_PARENT | HS_TREE_TICKETS,
+                                           .key = own->key,
+                                           .incarnation = own->incarnation,
+                                           .next = own->next,
+                                           .lows = {own->next, own->next, own->next, own->next}},
+                  0);
 }
 
 static inline void holds(uint32_t k, uint64_t oldest, uint64_t next)
@@ -138,8 +167,9 @@ static inline uint32_t relayed_to(uint32_t k)
     return n;
 }
 
-/* The first announcement that the last step sent to the peer; its key is 0 if there was none. */
-static inline struct hs_announcement announced_to(uint32_t k)
+/* The first announcement of a stream that the last step sent to the peer, and that has none of the
+ * flags. Its key is 0 if there was none. */
+static inline struct hs_announcement announced_without(uint32_t k, uint8_t flags)
 {
     struct hs_announcement found = {0};
 
@@ -150,9 +180,17 @@ static inline struct hs_announcement announced_to(uint32_t k)
         if (a->type == HS_ACT_SEND && a->send.link.ix == link_of(k).ix &&
             hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) == HS_WIRE_OK &&
             v.type == HS_MSG_TREE)
-            hs_wire_announcement_next(&v, &off, &found);
+            while (found.key == 0 && hs_wire_announcement_next(&v, &off, &found))
+                if (found.flags == HS_TREE_DIGEST || found.flags == HS_TREE_DIGEST_PART ||
+                    (found.flags & flags) != 0)
+                    found = (struct hs_announcement){0};
     }
     return found;
+}
+
+static inline struct hs_announcement announced_to(uint32_t k)
+{
+    return announced_without(k, 0);
 }
 
 static inline struct stream *stream(void)
