@@ -81,7 +81,6 @@ struct world {
     uint32_t reporters_n; /* only the peers below this number report suspects */
     uint8_t *records;     /* hearsayd peers: mesh frames with the records of all peers */
     uint32_t records_len;
-    uint8_t heartbeat[HS_MESH_HDR_LEN]; /* hearsayd peers: without the flags and the hash */
 };
 
 bool overlay_build(struct world *w);
@@ -196,15 +195,15 @@ static inline bool owns(const struct worker *w, uint32_t peer)
 
 enum out_kind { OUT_GOSSIP, OUT_HEARTBEAT, OUT_RECORDS, OUT_TREE };
 
-/* A peer's place in the target's broadcast tree: always a leaf below the target. */
+/* A peer's place in the target's broadcast trees: always a leaf below the target. */
 struct leaf {
-    struct hs_announcement announcement;
-    uint32_t received; /* bytes of runs that are not acknowledged yet */
+    struct hs_announcement streams[2]; /* messages, and tickets; the key is 0 until announced */
+    uint32_t received;                 /* bytes of runs that are not acknowledged yet */
     uint8_t frames[OUT_MAX][HS_TREE_HDR_LEN + HS_ANNOUNCEMENT_MAX]; /* by place in conn.out */
 };
 
 struct out_msg {
-    uint8_t own[16]; /* the part of a header that differs by message */
+    uint8_t own[HS_MESH_HDR_LEN]; /* a heartbeat, or the start of a full header */
     const struct board *board;
     uint32_t window, suspects_n, len;
     enum out_kind kind;
@@ -244,7 +243,7 @@ void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window)
 void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags);
 void conn_send_records(struct worker *w, struct conn *c);
 /* Queues the leaf's announcement, and acknowledges its runs. */
-void conn_send_leaf(struct worker *w, struct conn *c);
+void conn_send_leaf(struct worker *w, struct conn *c, struct hs_announcement *a);
 /* The latency counts from planned_ns. False if WINDOW_MAX PINGs are in flight. */
 bool conn_ping(struct worker *w, struct conn *c, int64_t planned_ns);
 

@@ -20,7 +20,6 @@ enum {
 enum link_role {
     LINK_ACCEPTED, /* the target has dialled the member */
     LINK_RELAY,    /* a predecessor of the target on a ring */
-    LINK_PROBE,    /* a joiner asks a seed of version 1.4 who it is */
     LINK_JOIN,     /* a joiner introduces itself */
 };
 
@@ -45,13 +44,12 @@ struct link {
     struct link **user;  /* a tree peer's pointer to the link, which link_close() clears */
 };
 
-enum joiner_state { JOINER_WAITING, JOINER_PROBING, JOINER_MEETING, JOINER_JOINED };
+enum joiner_state { JOINER_WAITING, JOINER_MEETING, JOINER_JOINED };
 
 struct joiner {
     enum joiner_state state;
     struct link *link; /* the one that it has dialled, or NULL */
     int64_t began_ns, retry_ns;
-    uint32_t missing_n; /* records that it needs from a seed of version 1.4 */
 };
 
 struct query {
@@ -97,7 +95,6 @@ struct fleet {
     struct link *relays[RELAYS];
     uint32_t relay_places[RELAYS], relays_n;
     uint32_t connecting_n; /* links whose TCP or TLS handshake is under way */
-    bool admits_by_record; /* the target is newer than version 1.4, and needs no MEET */
     uint64_t target_hash;  /* in its last frame */
     int64_t beat_ns, beat_gap_ns, summary_ns, flush_ns;
     uint64_t beats_n;
@@ -188,7 +185,6 @@ void joiners_tick(struct fleet *f);
 void joiner_heard_pong(struct fleet *f, struct link *l, const struct hs_view *v);
 /* The joiner and the target have become neighbours on this link. */
 void joiner_greeted(struct fleet *f, struct link *l);
-void joiner_heard_record(struct fleet *f, uint32_t place);
 void joiner_heard_table_end(struct fleet *f, uint32_t place);
 
 /* ---- tree_peers.c, with the files of tree.h ---- */

@@ -33,8 +33,6 @@ void send_header(struct fleet *f, struct link *l, uint16_t type)
     if (p == NULL)
         return;
     roster_put_header(&f->roster, l->place, type, p);
-    if (l->role == LINK_PROBE)
-        memset(p + HS_OFF_SENDER, '0', HS_ID_LEN);
     if (l->role == LINK_JOIN && type == HS_MSG_PING)
         p[HS_OFF_FLEET] |= HS_FLEET_REFERRAL;
     link_send(f, l, HS_HDR_LEN);
@@ -47,7 +45,9 @@ static void finish_mesh(struct fleet *f, struct link *l, uint8_t *frame, uint64_
 
     flags |=
         (r->members_hash & ~(uint64_t)HS_MESH_FLAGS) | (l->is_neighbour ? HS_MESH_NEIGHBOUR : 0);
-    hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){.flags = flags, .hash = r->hash}, len);
+    hs_wire_finish_mesh(
+        frame, &(struct hs_mesh_hdr){.flags = flags, .hash = r->hash, .wall_s = peer_wall_s()},
+        len);
     link_send(f, l, len);
 }
 

@@ -111,29 +111,22 @@ const struct hs_definitions *roster_definitions(const struct roster *r, uint32_t
     return m->replaced != NULL && m->replaced->hash == hash ? m->replaced : NULL;
 }
 
-/* Beside a summary, a real member lists as many instances as fit, for version 1.4. */
+/* A summary follows an empty list. */
 uint32_t roster_put_services(const struct roster *r, uint32_t place, char dst[HS_SERVICES_SIZE])
 {
     const struct hs_definitions *d = r->members[place].definitions;
-    char summary[HS_SERVICES_SIZE] = "";
-    size_t summary_size = 0, used = 0;
 
+    dst[0] = '\0';
     if (d != NULL) {
+        char summary[HS_SERVICES_SIZE];
         hs_services_put_summary(
             summary, &(struct hs_services_summary){
                          .hash = d->hash, .n = d->n, .results = {instance_at(r, place, 0).result}});
-        summary_size = strlen(summary) + 1;
+        return (uint32_t)(stpcpy(dst + 1, summary) - dst) + 1;
     }
-    dst[0] = '\0';
-    for (uint32_t k = 0; k < roster_instances_n(r, place) && k < HS_SERVICES_MAX; k++) {
+    for (uint32_t k = 0; k < roster_instances_n(r, place); k++) {
         struct hs_service s = instance_at(r, place, k);
-        used += strlen(s.name) + strlen(" 65535 999\n");
-        if (used + summary_size >= HS_SERVICES_SIZE)
-            break;
         hs_services_append(dst, &s);
     }
-    size_t list_size = strlen(dst) + 1;
-
-    memcpy(dst + list_size, summary, summary_size);
-    return (uint32_t)(list_size + summary_size);
+    return (uint32_t)strlen(dst) + 1;
 }

@@ -1,11 +1,10 @@
 /* joiners.c - join mode: every member joins through the target, as through its only seed.
  *
- *     WAITING -> PROBING -> MEETING -> JOINED
+ *     WAITING -> MEETING -> JOINED
  *
  * A joiner has joined when it has the target's table, and then closes its link, as a real member
  * moves on to its ring neighbours. A joiner that the target refers elsewhere has joined at once,
- * and a relay brings its record. Only a seed of version 1.4 is probed first. Such a seed does not
- * mark the end of its table, so the joiner counts as many records as the fleet had at its start.
+ * and a relay brings its record.
  */
 #include "fleet.h"
 
@@ -18,22 +17,17 @@ enum {
     HANDSHAKES_MAX = 32,
 };
 
-static enum joiner_state first_state(const struct fleet *f)
-{
-    return f->admits_by_record ? JOINER_MEETING : JOINER_PROBING;
-}
-
-static void dial(struct fleet *f, uint32_t place, enum joiner_state state)
+static void dial(struct fleet *f, uint32_t place)
 {
     struct joiner *j = &f->joiners[place];
 
     if (j->link != NULL)
         link_close(f, j->link);
-    j->state = state;
+    j->state = JOINER_MEETING;
     j->retry_ns = f->now_ns + RETRY_MS * NS_PER_MS;
-    j->link = link_dial(f, place, state == JOINER_PROBING ? LINK_PROBE : LINK_JOIN);
+    j->link = link_dial(f, place, LINK_JOIN);
     if (j->link != NULL)
-        send_header(f, j->link, state == first_state(f) ? HS_MSG_PING : HS_MSG_MEET);
+        send_header(f, j->link, HS_MSG_PING);
 }
 
 static bool may_dial(const struct fleet *f)
@@ -53,7 +47,7 @@ static void retry_due(struct fleet *f)
             j->retry_ns = soon_ns;
         if (f->now_ns >= j->retry_ns && may_dial(f)) {
             f->counts[N_RETRIES]++;
-            dial(f, place, first_state(f));
+            dial(f, place);
         }
     }
 }
@@ -64,8 +58,8 @@ void joiners_tick(struct fleet *f)
            may_dial(f)) {
         uint32_t place = f->joiners_begun++;
         roster_start(&f->roster, place);
-        f->joiners[place] = (struct joiner){.began_ns = f->now_ns, .missing_n = f->joined_n + 1};
-        dial(f, place, first_state(f));
+        f->joiners[place] = (struct joiner){.began_ns = f->now_ns};
+        dial(f, place);
     }
     if (f->now_ns >= f->retry_ns)
         retry_due(f);
@@ -100,9 +94,7 @@ void joiner_greeted(struct fleet *f, struct link *l)
 
 void joiner_heard_pong(struct fleet *f, struct link *l, const struct hs_view *v)
 {
-    if (l->role == LINK_PROBE) {
-        dial(f, l->place, JOINER_MEETING);
-    } else if (f->admits_by_record && v->gossip_n > 0) {
+    if (v->gossip_n > 0) {
         f->counts[N_REFERRED]++;
         if (f->relays[0] == NULL) { /* the joiner tries again */
             link_close(f, l);
@@ -112,19 +104,9 @@ void joiner_heard_pong(struct fleet *f, struct link *l, const struct hs_view *v)
         finish(f, &f->joiners[l->place]);
     } else if (!l->is_neighbour) {
         l->is_neighbour = true;
-        if (f->admits_by_record)
-            joiner_greeted(f, l);
+        joiner_greeted(f, l);
         send_heartbeat(f, l, HS_MESH_WANTS_REPLY);
     }
-}
-
-void joiner_heard_record(struct fleet *f, uint32_t place)
-{
-    struct joiner *j = &f->joiners[place];
-
-    if (!f->admits_by_record && j->state == JOINER_MEETING &&
-        f->roster.members[place].entry.key != 0 && --j->missing_n == 0)
-        finish(f, j);
 }
 
 void joiner_heard_table_end(struct fleet *f, uint32_t place)

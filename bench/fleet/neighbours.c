@@ -102,8 +102,6 @@ static void read_item(struct fleet *f, struct link *l, const struct hs_item *ite
     else if (place != HS_NIL && item->number > r->members[place].entry.version)
         fleet_fault(f, "the target relayed a record that the member %.12s has not written",
                     r->members[place].id.hex);
-    if (f->joiners != NULL && item->number != 0)
-        joiner_heard_record(f, l->place);
 }
 
 static void read_heartbeat(struct fleet *f, struct link *l, uint64_t flags)
@@ -155,11 +153,10 @@ static void read_header(struct fleet *f, struct link *l, const struct hs_view *v
         link_close(f, l);
         return;
     }
-    f->admits_by_record = f->admits_by_record || (v->frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
     if (v->type != HS_MSG_PONG) {
         f->counts[N_PINGED]++;
         send_header(f, l, HS_MSG_PONG);
-    } else if (l->role == LINK_PROBE || l->role == LINK_JOIN) {
+    } else if (l->role == LINK_JOIN) {
         joiner_heard_pong(f, l, v);
     } else if (l->role == LINK_RELAY && !l->is_neighbour) {
         l->is_neighbour = true;

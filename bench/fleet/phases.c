@@ -181,12 +181,16 @@ static int measure_rush(struct fleet *f, struct joiner *joiners, struct sample *
     return 0;
 }
 
+static bool has_streams(const struct options *o)
+{
+    return o->mode == MODE_FLEET && (o->rate > 0 || o->idle_streams > 0);
+}
+
 static int measure_fleet(struct fleet *f, struct sample *samples)
 {
     struct sampler s = {.samples = samples};
 
-    if (start_pulse(f) != 0 || (f->roster.has_streams && messages_open(f) != 0) ||
-        measure_rest(f) != 0)
+    if (start_pulse(f) != 0 || (has_streams(f->o) && messages_open(f) != 0) || measure_rest(f) != 0)
         return 2;
     return f->o->ramp != RAMP_NONE ? ramp_run(f, &s) : load_measure(f, &s);
 }

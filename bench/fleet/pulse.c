@@ -66,7 +66,8 @@ static void ask(struct probe *b)
 
     hs_wire_finish_mesh(frame,
                         &(struct hs_mesh_hdr){.flags = members | HS_MESH_WANTS_REPLY,
-                                              .hash = atomic_load(&p->hash)},
+                                              .hash = atomic_load(&p->hash),
+                                              .wall_s = peer_wall_s()},
                         sizeof(frame));
     send_frame(b, frame, sizeof(frame), ASKING);
 }

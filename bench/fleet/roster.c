@@ -167,9 +167,8 @@ void roster_put_header(const struct roster *r, uint32_t place, uint16_t type, ui
                                        .flags = HS_NODE_MYSELF | HS_NODE_MASTER | HS_NODE_LIGHT,
                                        .state = 1});
     dst[HS_OFF_ABILITIES] |= HS_ABLE_SLOTLESS | (type == HS_MSG_MEET ? HS_NAMED_AUTOMATIC : 0);
-    dst[HS_OFF_ABILITIES] |= r->has_streams ? HS_ABLE_STREAMS : 0;
     dst[HS_OFF_FLEET] = HS_FLEET_MEMBER;
-    dst[HS_OFF_MESH] = HS_MESH_SPARSE;
+    peer_put_marks(dst);
     hs_put32(dst + HS_OFF_CLUSTER_NAME, r->cluster_name);
     hs_put32(dst + HS_OFF_PROCESS, m->process);
     hs_wire_finish(dst, type, 0, 0, HS_HDR_LEN);

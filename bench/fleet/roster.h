@@ -49,7 +49,6 @@ struct roster {
     uint32_t places_n, alive_n;
     uint32_t services_each, instance_tags_n, groups_n;
     uint32_t cluster_name, reap_after_ms;
-    bool has_streams; /* the members take part in the broadcast trees */
     struct hs_key_ids keys;
     uint64_t first_version;
     struct hs_prng prng;

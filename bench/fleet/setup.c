@@ -54,7 +54,6 @@ static bool create_members(struct fleet *f)
     hs_prng_seed(&f->prng, f->o->seed + 2);
     r->services_each = f->o->services;
     r->instance_tags_n = f->o->instance_tags;
-    r->has_streams = f->o->mode == MODE_FLEET && (f->o->rate > 0 || f->o->idle_streams > 0);
     r->cluster_name = f->target.cluster_name;
     r->reap_after_ms =
         REAP_TIMEOUTS * timeout_ms > REAP_MS_MIN ? REAP_TIMEOUTS * timeout_ms : REAP_MS_MIN;

@@ -94,8 +94,7 @@ static bool send_run(struct fleet *f, uint32_t ix)
                          .incarnation = f->tree->streams.incarnation,
                          .first = s->sent,
                          .stable = s->confirmed < s->sent ? s->confirmed : s->sent,
-                         .messages_n = (uint16_t)batch_n(f, s->next - s->sent),
-                         .is_sole_copy = true};
+                         .messages_n = (uint16_t)batch_n(f, s->next - s->sent)};
     uint32_t body_len = hs_wire_body_len(f->tree->batch);
     uint32_t len = HS_RUN_HDR_LEN + run.messages_n * body_len;
     bool may_send = s->feed == FEED_ADOPTED && p->link != NULL && p->in_flight < LINK_BYTES;

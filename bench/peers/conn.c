@@ -199,25 +199,28 @@ void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags)
 
     if (m == NULL)
         return;
-    hs_put64(m->own, flags);
-    hs_put64(m->own + HS_OFF_MESH_HASH - HS_OFF_MESH_FLAGS, atomic_load(&w->b->mesh_hash));
+    hs_wire_finish_mesh(m->own,
+                        &(struct hs_mesh_hdr){.flags = flags,
+                                              .hash = atomic_load(&w->b->mesh_hash),
+                                              .current_epoch = w->b->world.peers_n,
+                                              .wall_s = peer_wall_s()},
+                        HS_MESH_HDR_LEN);
 }
 
-void conn_send_leaf(struct worker *w, struct conn *c)
+void conn_send_leaf(struct worker *w, struct conn *c, struct hs_announcement *a)
 {
     struct leaf *leaf = c->leaf;
     uint8_t frame[sizeof(leaf->frames[0])];
 
-    memset(leaf->announcement.lows, 0xff, sizeof(leaf->announcement.lows));
-    leaf->announcement.lows[0] = leaf->announcement.next;
-    leaf->announcement.has_key_sum = true;
-    uint32_t len =
-        HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &leaf->announcement);
+    memset(a->lows, 0xff, sizeof(a->lows));
+    a->lows[0] = a->next;
+    uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, a);
     const struct out_msg *m = enqueue(w, c, OUT_TREE, len);
 
     if (m == NULL)
         return;
-    hs_wire_finish_tree(frame, leaf->received, HS_TREE_KEY_SUMS, len);
+    hs_wire_finish_tree(frame, leaf->received,
+                        HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS | HS_TREE_PATHS, len);
     memcpy(leaf->frames[m - c->out], frame, len);
     leaf->received = 0;
 }
@@ -289,10 +292,7 @@ static int gather(const struct worker *w, const struct conn *c, struct iovec *io
             continue;
         }
         if (m->kind == OUT_HEARTBEAT) {
-            add_piece(iov, &n, world->heartbeat, HS_OFF_MESH_FLAGS, &skip);
-            add_piece(iov, &n, m->own, sizeof(m->own), &skip);
-            add_piece(iov, &n, world->heartbeat + HS_OFF_MESH_EPOCH,
-                      HS_MESH_HDR_LEN - HS_OFF_MESH_EPOCH, &skip);
+            add_piece(iov, &n, m->own, HS_MESH_HDR_LEN, &skip);
             continue;
         }
         add_piece(iov, &n, m->own, 16, &skip);

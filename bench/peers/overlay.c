@@ -46,10 +46,10 @@ static uint32_t put_member(const struct world *w, uint32_t peer, uint64_t versio
 
 bool overlay_build(struct world *w)
 {
-    const struct hs_mesh_hdr hdr = {.flags = HS_MESH_NEIGHBOUR, .current_epoch = w->peers_n};
+    const struct hs_mesh_hdr hdr = {
+        .flags = HS_MESH_NEIGHBOUR, .current_epoch = w->peers_n, .wall_s = peer_wall_s()};
     uint64_t version = 2 * (uint64_t)hs_clock().wall.ms;
 
-    hs_wire_finish_mesh(w->heartbeat, &hdr, HS_MESH_HDR_LEN);
     for (uint32_t peer = 0; peer < w->peers_n;) {
         uint8_t *more = realloc(w->records, (size_t)w->records_len + FRAME_FILL + HS_ITEM_MAX);
         if (more == NULL)

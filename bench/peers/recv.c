@@ -74,38 +74,56 @@ static void publish(struct worker *w, const struct hs_view *v)
     }
 }
 
-/* The target announces its stream, and the peer becomes its child. */
+static void read_announcement(struct worker *w, struct conn *c, const struct hs_announcement *a)
+{
+    struct hs_announcement *own = &c->leaf->streams[(a->flags & HS_TREE_TICKETS) != 0];
+    bool is_new = own->key == 0;
+
+    if (is_new)
+        *own = (struct hs_announcement){
+            .flags = HS_TREE_PARENT | (a->flags & HS_TREE_TICKETS),
+            .key = a->key,
+            .incarnation = a->incarnation,
+            .next = a->next,
+            .key_sum = hs_wire_id_hash(0, w->b->world.entries + (size_t)c->peer * HS_GOSSIP_LEN),
+            .path = a->path + 1,
+            .has_key_sum = true,
+            .has_path = true};
+    if (is_new || (a->flags & HS_TREE_ASK) != 0)
+        conn_send_leaf(w, c, own);
+}
+
+/* The target announces its streams, and the peer becomes its child. */
 static void tree(struct worker *w, struct conn *c, const struct hs_view *v)
 {
     uint32_t off = HS_TREE_HDR_LEN;
-    struct hs_announcement a;
 
-    if (c->leaf != NULL || !hs_wire_announcement_next(v, &off, &a))
-        return;
-    c->leaf = calloc(1, sizeof(*c->leaf));
-    if (c->leaf == NULL) {
+    if (c->leaf == NULL && (c->leaf = calloc(1, sizeof(*c->leaf))) == NULL) {
         conn_close(w, c, true);
         return;
     }
-    c->leaf->announcement = (struct hs_announcement){
-        .flags = HS_TREE_PARENT, .key = a.key, .incarnation = a.incarnation, .next = a.next};
-    conn_send_leaf(w, c);
+    for (struct hs_announcement a; !c->closed && hs_wire_announcement_next(v, &off, &a);)
+        if (!hs_announcement_is_short(&a))
+            read_announcement(w, c, &a);
 }
 
 static void relayed(struct worker *w, struct conn *c, const struct hs_view *v)
 {
     struct hs_run r;
 
-    if (c->leaf == NULL) {
+    hs_wire_run(v, &r);
+    bool has_tickets = c->leaf != NULL && r.key == c->leaf->streams[true].key;
+
+    if (c->leaf == NULL || r.key != c->leaf->streams[has_tickets].key) {
         fault(w, BAD_PUBLISH, "a run of messages that the peer did not ask for");
         return;
     }
-    publish(w, v);
-    hs_wire_run(v, &r);
-    c->leaf->announcement.next = r.first + r.messages_n;
+    if (!has_tickets)
+        publish(w, v);
+    c->leaf->streams[has_tickets].next = r.first + r.messages_n;
     c->leaf->received += v->len + HS_RUN_COST;
     if (r.is_marked)
-        conn_send_leaf(w, c);
+        conn_send_leaf(w, c, &c->leaf->streams[has_tickets]);
 }
 
 static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v)

@@ -82,7 +82,7 @@ static void make_peer(struct world *w, uint32_t peer, const struct options *o,
                           .flags = HS_NODE_MASTER | HS_NODE_MYSELF | (o->light ? HS_NODE_LIGHT : 0),
                       });
     if (o->is_overlay)
-        w->headers[(size_t)peer * HS_HDR_LEN + HS_OFF_MESH] = HS_MESH_SPARSE;
+        peer_put_marks(w->headers + (size_t)peer * HS_HDR_LEN);
     g.ip = address_ip(&address, ip);
     hs_wire_put_gossip(w->entries + (size_t)peer * HS_GOSSIP_LEN, &g);
 }

@@ -14,6 +14,20 @@
 /* Every emulated peer's ID ends with this mark, so that leftovers of any run are recognized. */
 #define PEER_ID_MARK "be0c4be0"
 
+/* Adds the marks of a hearsayd in a sparse mesh to an emulated peer's header. */
+static inline void peer_put_marks(uint8_t header[HS_HDR_LEN])
+{
+    header[HS_OFF_READS_FOLDED] = header[HS_OFF_READS_ASKS] = 1;
+    header[HS_OFF_ABILITIES] |= HS_ABLE_STREAMS;
+    header[HS_OFF_MESH] = HS_MESH_SPARSE;
+}
+
+/* The clock in an emulated peer's mesh frames. */
+static inline uint32_t peer_wall_s(void)
+{
+    return (uint32_t)(hs_clock().wall.ms / 1000);
+}
+
 enum {
     PEER_ID_MARK_LEN = sizeof(PEER_ID_MARK) - 1,
     ERROR_TEXT_MAX = 320,
