@@ -71,13 +71,13 @@ compute_test(lint_metrics_page lint quick sh -c
 # The quick part of `tools/dev previous`. The old hearsayd is compiled while other tests wait.
 set(previous ${CMAKE_SOURCE_DIR}/tools/dev previous-one)
 compute_test(previous_build previous rest ${previous} build)
-foreach(name upgrade replies)
+foreach(name upgrade peers replies)
   hs_test(previous_${name} previous FILE ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh
           COMMAND ${previous} ${name} ENV HS_BUILD=${CMAKE_BINARY_DIR})
 endforeach()
 read_declaration(previous_build ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh) # for its skip
 set_tests_properties(previous_build PROPERTIES FIXTURES_SETUP previous COST 3)
-set_tests_properties(previous_upgrade PROPERTIES FIXTURES_REQUIRED previous)
+set_tests_properties(previous_upgrade previous_peers PROPERTIES FIXTURES_REQUIRED previous)
 
 hs_test(failover_speed speed AS "group=alone jobs=nightly"
         COMMAND ${HS_PYTHON} ${tests}/hosts/speed.py ENV HS_BUILD=${CMAKE_BINARY_DIR})

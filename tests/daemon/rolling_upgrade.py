@@ -72,8 +72,6 @@ class Releases(FleetCase):
 
 
 class PlannedRestart(Releases):
-    """Needs version 1.8 or later."""
-
     def test_planned_restarts_keep_sockets_and_results_on_the_way_up_and_down(self):
         first, = self.cluster(1, *self.flags, program=(OLD,))
         backend = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -22,7 +22,7 @@ class Fleet(FleetCase):
         self.assertEqual((member["name"], member["tags"]), (socket.gethostname(), ["role", "a=b"]))
 
     def test_the_fields_of_the_status_keep_their_positions(self):
-        """Every field before outdated-members has its position of version 1.5."""
+        """Programs read the fields by position."""
         general = ("state monitors watch-only port tls-port bus-port epoch hash open-slots "
                    "events-oldest events-newest problems guard health members failovers")
         rest = "has-list drained known handshakes nodes outdated-members load-state"

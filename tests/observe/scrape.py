@@ -140,7 +140,7 @@ class Prometheus(lib.Case):
                 self.assert_alerts(series, {"30m": alerts})
 
     def test_a_fleet_may_lack_as_many_targets_as_it_tolerates(self):
-        # A member of an older release has no series for the setting.
+        # The first case has no series for the setting.
         for allowed, gone_n, alerts in ((None, 1, 1), (0, 1, 1), (2, 2, 0), (2, 3, 3)):
             values = {f'{name}{{job="j",instance="m{i}"}}': f"1x5 {end}" for i in range(gone_n)
                       for name, end in (("up", "0x30"), ("hearsay_build_info", "stale"))}

@@ -46,13 +46,11 @@ START_TEST(a_restart_one_second_later_gives_a_higher_index_and_keeps_current_cli
 }
 END_TEST
 
-START_TEST(the_next_index_and_a_current_index_of_version_1_5_wait)
+START_TEST(the_next_index_waits)
 {
-    const uint64_t hash = (1 << INDEX_HASH_BITS) - 1, old = UINT64_C(1800000000) << INDEX_HASH_BITS;
+    const uint64_t hash = (1 << INDEX_HASH_BITS) - 1;
     uint64_t index = index_next(&(struct last_index){0}, hash, NOW);
     ck_assert(index_is_current(index + 1, index) && !index_is_current(index + 2, index));
-    ck_assert(index_is_current(old + hash, index) && !index_is_current(old + hash - 1, index));
-    ck_assert(!index_is_current(INDEX_ROUNDED, index));
 }
 END_TEST
 
@@ -76,7 +74,7 @@ int main(void)
     tcase_add_test(t, each_change_raises_the_index_even_if_the_clock_stands_or_goes_back);
     tcase_add_test(
         t, a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting);
-    tcase_add_test(t, the_next_index_and_a_current_index_of_version_1_5_wait);
+    tcase_add_test(t, the_next_index_waits);
     tcase_add_test(t, each_distinct_refusal_is_logged_once_per_period_up_to_the_limit);
     suite_add_tcase(s, t);
     return hs_test_main(s);
