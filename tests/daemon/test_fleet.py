@@ -2,6 +2,7 @@
 # test: group=waiting load=35 jobs=quick,asan,tsan-nightly
 """The life cycle of fleet members, with real processes."""
 import os
+import re
 import shutil
 import signal
 import socket
@@ -10,6 +11,7 @@ import time
 import lib
 from lib.daemon import HEARSAYD, free_port, run
 from lib.fleet_case import FleetCase, ctl, events, join, members, my_id, states
+from lib.interop import bus
 
 FLEET = ("--fleet", "prod")
 
@@ -87,6 +89,21 @@ class Fleet(FleetCase):
     def test_a_lone_member_does_not_block_publishers(self):
         node = self.node(*FLEET).start()
         self.assertEqual({node.call("PUBLISH", "news", "x" * 500000) for _ in range(20)}, {0})
+
+    def test_a_peer_that_is_too_old_is_refused_and_named(self):
+        node = self.node().start()
+        ping = bytearray(bus.Frame(bus.PING, bus.new_id(), port=7000, cport=17000).build())
+        with socket.create_connection(("127.0.0.1", node.port + 10000)) as link:
+            ping[2223] = 1  # a mark of hearsayd, without the byte 2216
+            link.sendall(ping)
+            self.wait(lambda: re.search(r"127\.0\.0\.1, port 7000, .* refuses it.*\s.*to 1\.10\.0 first",
+                                        ctl(node, "status").stdout))
+            self.assertIn("core_too_old:1", node.call("INFO", "hearsay"))
+            self.assertRaises(BlockingIOError, link.recv, 1, socket.MSG_DONTWAIT)
+            ping[2216] = 1
+            link.sendall(ping)
+            self.assertEqual(link.recv(4), b"RCmb")
+            self.wait(lambda: "1.10.0" not in ctl(node, "status").stdout)
 
     def test_an_unnamed_member_does_not_connect_two_fleets(self):
         bridge = self.node().start()

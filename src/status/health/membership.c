@@ -86,6 +86,15 @@ static void judge_clock(struct assessment *a)
         odd->others_n, odd->others_n == 1 ? "" : "s");
 }
 
+static void judge_old_peer(struct assessment *a)
+{
+    const struct hs_topo_old_peer *p = &a->facts->old_peer;
+    if (p->ip[0] != '\0')
+        health_add(a, HS_HEALTH_PEER_TOO_OLD, NULL,
+                   "the hearsayd at %s, port %u, runs a release before 1.10.0%s", p->ip, p->port,
+                   p->is_refused ? ", so this node refuses it" : "");
+}
+
 /* A member has no link while all its peers restart. */
 static bool awaits_peer(const struct hs_topo *t)
 {
@@ -99,6 +108,7 @@ void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
     const char *error = a->facts->join_error;
+    judge_old_peer(a);
     if (t->is_monitored || a->report->scope == HS_HEALTH_HOST)
         return;
     judge_address(a);
