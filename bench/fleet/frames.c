@@ -130,6 +130,29 @@ void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MES
     finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + len);
 }
 
+void send_confirmations(struct fleet *f, struct link *l, struct hs_ask_header reminder)
+{
+    const struct roster *r = &f->roster;
+    uint32_t place = l == relay_for(f, 0) ? 0 : r->places_n;
+    struct hs_ask_header h = {.id = reminder.id, .round = reminder.round};
+
+    for (uint8_t *p; !h.is_last && (p = link_room(f, l, FRAME_FILL + HS_ASK_ITEM_LEN)) != NULL;) {
+        uint32_t len = HS_ASK_HDR_LEN;
+        for (; place < r->places_n && len < FRAME_FILL; place++) {
+            const struct member *m = &r->members[place];
+            if (m->fate != FATE_ALIVE)
+                continue;
+            hs_wire_put_ask_item(p + len, &(struct hs_ask_item){.key = m->entry.key,
+                                                                .process = m->process,
+                                                                .value = HS_ASK_CONFIRMED});
+            len += HS_ASK_ITEM_LEN;
+        }
+        h.is_last = place == r->places_n;
+        hs_wire_finish_ask(p, &h, len);
+        link_send(f, l, len);
+    }
+}
+
 static void send_owed_frame(struct fleet *f, struct link *l)
 {
     const struct roster *r = &f->roster;

@@ -175,6 +175,8 @@ void neighbours_receive(struct fleet *f, struct link *l)
             read_mesh(f, l, &v);
         else if (v.type <= HS_MSG_MEET)
             read_header(f, l, &v);
+        else if (v.type == HS_MSG_ASK && hs_wire_ask_header(&v).is_reminder)
+            send_confirmations(f, l, hs_wire_ask_header(&v));
         else if (f->tree != NULL && (v.type == HS_MSG_TREE || v.type == HS_MSG_RUN))
             tree_receive(f, l, &v);
     }

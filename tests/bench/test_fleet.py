@@ -66,6 +66,14 @@ class Fleet(BenchCase):
         self.finish(bench, 1, "wrong reply")
         self.assertGreater(json.loads(path.read_text())["wrong_answers"], 0)
 
+    def test_the_members_confirm_an_ask_and_have_the_targets_release(self):
+        node = self.node(HEARSAYD, *FLEET, is_local=True)
+        self.start(node.target, *CHURN, "--churn", 0, "--duration", "60s")
+        until(lambda: node.info("known_nodes") > 200)
+        result = node.call("HEARSAY", "ASK", "news", "x")
+        self.assertEqual(result[result.index("confirmed") + 1], 201)
+        self.assertNotRegex(str(node.call("HEARSAY", "STATUS")), "peer-too-old|clock-differs")
+
     def test_the_last_comparison_waits_while_members_are_reaped(self):
         node = self.node(HEARSAYD, "--fleet", "test", "--dns-port", "{next}", is_local=True)
         run = self.measure(node.target, *CHURN, "--peers", 1000, "--duration", "5s",
