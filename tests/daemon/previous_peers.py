@@ -6,6 +6,7 @@ Once a test passes without its field, the field can go.
 """
 import contextlib
 import os
+import re
 import signal
 import socket
 import struct
@@ -86,7 +87,9 @@ class Peers(FleetCase):
 
     def test_a_server_at_this_nodes_address_would_get_no_marks(self):
         """HS_OFF_READS_FOLDED. A server may refuse a header with marks."""
-        _, new = self.pair()
+        old, new = self.pair()
+        for kind in "ping", "pong":  # the first header on a link is folded
+            self.wait(lambda k=kind: re.search(rf"_{k}_received:([3-9]|\d\d)", old.call("CLUSTER", "INFO")))
         new.stop()
         with socket.create_server(("127.0.0.1", new.port + BUS_OFFSET)) as server:
             server.settimeout(self.patience_s)

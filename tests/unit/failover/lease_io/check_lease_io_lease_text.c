@@ -33,7 +33,7 @@ START_TEST(the_longest_request_keeps_every_field)
             .has_restarted = true,
             .is_leaving = true,
             .state = {HS_LEASE_REPLICA, HS_LEASE_EXITING, UINT64_MAX - 2, HS_LEASE_FENCE_BROKEN,
-                      true, HS_LEASE_FLAW_REPLICA, true, false},
+                      true, HS_LEASE_FLAW_REPLICA, false},
         };
     memset(q.server.hex, 'b', HS_ID_LEN);
     fill(&q.terms);

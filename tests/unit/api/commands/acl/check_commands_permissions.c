@@ -229,26 +229,17 @@ START_TEST(without_the_default_user_everybody_has_to_say_a_name)
 }
 END_TEST
 
-START_TEST(guards_ask_each_other_whatever_the_default_user_may)
+START_TEST(the_default_users_rules_override_requirepass_on_a_guard_too)
 {
-    static const char *const rules[] = {"off", "on >secret +info"};
     fake.view.conf.guard = HS_GUARD_YES;
     strcpy(fake.view.conf.requirepass, "secret");
-    for (size_t i = 0; i < 2; i++) {
-        set_user("default", rules[i]);
-        reopen();
-        ck_line("auth wrong", WRONGPASS);
-        ck_line("auth secret", "+OK");
-        ck_line("ping", "+PONG");
-        ck_assert_ptr_nonnull(
-            strstr(fake_run("hearsay guard ask x"), "-ERR this node is not a guard"));
-        ck_assert_int_eq(strncmp(fake_run("hearsay guard pause 5 x"), "-NOPERM ", 8), 0);
-        ck_assert_int_eq(strncmp(fake_run("cluster forget x"), "-NOPERM ", 8), 0);
-    }
-    ck_assert_int_eq(strncmp(fake_run("info server"), "$", 1), 0);
-    fake.view.conf.guard = HS_GUARD_NO;
     set_user("default", "off");
+    reopen();
     ck_line("auth secret", WRONGPASS);
+    set_user("default", "on >secret +info");
+    ck_line("auth secret", "+OK");
+    ck_assert_int_eq(strncmp(fake_run("hearsay guard ask x"), "-NOPERM ", 8), 0);
+    ck_assert_int_eq(strncmp(fake_run("info server"), "$", 1), 0);
 }
 END_TEST
 
@@ -384,7 +375,7 @@ int main(void)
         messages_that_are_published_together_are_judged_each,
         a_user_logs_in_with_its_passwords_while_it_is_on,
         without_the_default_user_everybody_has_to_say_a_name,
-        guards_ask_each_other_whatever_the_default_user_may,
+        the_default_users_rules_override_requirepass_on_a_guard_too,
         a_change_counts_from_the_next_command_on,
         who_may_not_listen_any_more_is_disconnected,
         users_are_shown,
