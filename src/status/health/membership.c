@@ -21,7 +21,12 @@ static const struct hs_topo_node *find_unlisting_member(const struct hs_topo *t)
 
 static void add_join_error(struct assessment *a, const char *error)
 {
-    if (a->topo->is_fleet && a->facts->other_port != 0)
+    const struct hs_topo_old_peer *old = &a->facts->old_peer;
+    if (old->is_refused) /* the join's own error would blame the seed's table or this node's port */
+        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Upgrade that node to 1.10.0 first",
+                         "this node cannot join, and refuses the release at %s, port %u", old->ip,
+                         old->port);
+    else if (a->topo->is_fleet && a->facts->other_port != 0)
         health_add_cause(
             a, HS_HEALTH_NOT_JOINED, NULL, "",
             "this node cannot join: %.330s. A seed without a port means port 6379; write "
