@@ -3,7 +3,8 @@
 
 def row(i, slots, master="", state="ok", zone=""):
     return [f"{i:040x}", f"10.0.{i // 250}.{i % 250}", 6379, 0, "", zone,
-            "replica" if master else "master", master, state, i, slots]
+            "replica" if master else "master", master, state, i, slots,
+            "", 16379, 0, "", -1, 0, 0]
 
 
 def cluster(masters, replicas):
