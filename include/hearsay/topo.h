@@ -10,6 +10,7 @@
 #define HEARSAY_TOPO_H
 
 #include "hearsay/base.h"
+#include "hearsay/topo_oddities.h"
 #include "hearsay/wire.h"
 
 enum { HS_TOPO_FOREIGN_MAX = 32, HS_TOPO_SECOND_MAX = 32, HS_TOPO_ACCUSERS = 4 };
@@ -161,35 +162,6 @@ static inline int64_t hs_topo_last_alive_ms(const struct hs_topo_node *n)
 struct hs_topo_open { /* a slot that the local node is migrating or importing */
     uint16_t slot;
     uint16_t node; /* the target or the source */
-};
-
-/* A sender that is not a member. */
-struct hs_topo_foreign {
-    struct hs_node_id id;      /* the local node's ID if another process also uses that ID */
-    char ip[HS_IP_LEN];        /* source address of the sender's last frame */
-    int64_t first_ms, last_ms; /* Unix ms */
-    uint64_t frames;
-};
-
-/* The second address of an ID that two processes use. nodes[node] has the first address. */
-struct hs_topo_second {
-    uint16_t node;
-    uint16_t port, tls_port, cport;
-    char ip[HS_IP_LEN];
-};
-
-/* A node whose wall clock differs from those of the local node's other neighbours. */
-struct hs_topo_clock {
-    uint16_t node;
-    uint32_t others_n; /* the clocks that agree with each other; 0 if no clock differs */
-    int64_t ahead_s;   /* negative if the node's clock is behind */
-};
-
-/* A peer whose release of hearsayd is older than the oldest supported one. */
-struct hs_topo_old_peer {
-    char ip[HS_IP_LEN]; /* "" if no such peer is known */
-    uint16_t port;
-    bool is_refused;
 };
 
 /* The pub/sub messages that the local node has published between one start and stop. */

@@ -89,7 +89,8 @@ class Peers(FleetCase):
         """HS_OFF_READS_FOLDED. A server may refuse a header with marks."""
         old, new = self.pair()
         for kind in "ping", "pong":  # the first header on a link is folded
-            self.wait(lambda k=kind: re.search(rf"_{k}_received:([3-9]|\d\d)", old.call("CLUSTER", "INFO")))
+            self.wait(lambda k=kind: re.search(rf"_{k}_received:([3-9]|\d\d)",
+                                               old.call("CLUSTER", "INFO")))
         new.stop()
         with socket.create_server(("127.0.0.1", new.port + BUS_OFFSET)) as server:
             server.settimeout(self.patience_s)

@@ -96,7 +96,7 @@ class Fleet(FleetCase):
         with socket.create_connection(("127.0.0.1", node.port + 10000)) as link:
             ping[2223] = 1  # a mark of hearsayd, without the byte 2216
             link.sendall(ping)
-            self.wait(lambda: re.search(r"127\.0\.0\.1, port 7000, .* refuses it.*\s.*to 1\.10\.0 first",
+            self.wait(lambda: re.search(r"127\.0\.0\.1, port 7000, .* refuses it.* 1\.10\.0 first",
                                         ctl(node, "status").stdout))
             self.assertIn("core_too_old:1", node.call("INFO", "hearsay"))
             self.assertRaises(BlockingIOError, link.recv, 1, socket.MSG_DONTWAIT)

@@ -52,7 +52,7 @@ class Stored(ConsulCase):
         return self.keep(node)
 
     def resume(self, folder, *args, **more):
-        """Starts a node with these files, in the boot and the second that followed their capture."""
+        """Starts a node with these files, in the boot of their capture, and a second later."""
         captured = json.loads((folder / "captured.json").read_text())
         boot_id, skip = self.folder() / "boot_id", Preload("clock_skip")
         self.addCleanup(skip.close)

@@ -233,7 +233,8 @@ class Formats(ConsulCase):
                 self.becomes(lambda n=node: statuses(n), expected)
                 node.stop()
             self.assertEqual(self.registrations(node).read_text(),
-                             re.sub(r"result=\d+", "result=001", f"hearsay-services 2\n{body}end\n"))
+                             re.sub(r"result=\d+", "result=001",
+                                    f"hearsay-services 2\n{body}end\n"))
 
     def test_a_report_leaves_the_file_of_registrations_alone(self):
         node = self.agent(1)
