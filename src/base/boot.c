@@ -20,8 +20,8 @@ struct hs_boot_time hs_boot_now(void)
                                  .wall_ms = hs_clock().wall.ms};
 }
 
-/* A sandbox may hide the boot ID from either process. Only then does
- * the wall clock have to confirm the age. */
+/* A sandbox may hide the boot ID from either process. Only then does the wall clock have to
+ * confirm the age. */
 int64_t hs_boot_age_ms(struct hs_boot_time then, struct hs_boot_time now)
 {
     if (then.uptime_ms < 0 || then.uptime_ms > now.uptime_ms || then.wall_ms < 0 ||

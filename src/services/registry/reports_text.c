@@ -1,12 +1,12 @@
 /* reports_text.c - the text of the file of reports (docs/reference/consul.md). Pure.
  *
- * The file is apart from the registrations because it changes with every heartbeat.
- * The reader skips what it does not understand: a check
- * without a line has then expired, so damage can make no dead instance pass.
+ * The file is apart from the registrations because it changes with every heartbeat. The reader
+ * skips what it does not understand: a check without a line has then expired, so damage can make no
+ * dead instance pass.
  *
  * The times are those of the wall clock. Two last lines tie that clock to the boot's clock, so that
- * a start within the same boot is immune to steps. Release 1.10.0 reads these lines in the form of
- * reports, with results that no TTL check has.
+ * a start within the same boot is immune to steps. Release 1.10.0 expects these lines in the form
+ * of reports, with results that no TTL check has.
  */
 #include "registry_int.h"
 

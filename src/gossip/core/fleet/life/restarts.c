@@ -1,8 +1,7 @@
 /* restarts.c - the timers of planned restarts (docs/internals/restarts.md).
  *
- * The announcement is a final record, so it spreads and is acknowledged like a leave.
- * Each node ends the grace by itself, because the member's own record
- * proves that its process has ended.
+ * The announcement is a final record, so it spreads and is acknowledged like a leave. Each node
+ * ends the grace by itself, because the member's own record proves that its process has ended.
  */
 #include "fleet/fleet_calls.h"
 
