@@ -13,7 +13,7 @@ import statistics
 import time
 
 import lib
-from real_consul import RealCase, host
+from real_consul import RealCase
 
 ROUNDS = int(os.environ.get("HS_ROUNDS", "3"))
 INSTANCES, CHANGES, REPLIES, WAITERS, IDLE_S = 100, 15, 200, 4000, 3

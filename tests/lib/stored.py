@@ -23,8 +23,7 @@ def member_answers(node):
     answers = {
         "id": my_id(node),
         "members": {m["id"]: pick(m, "ip", "state", "tags") for m in members(node)},
-        "instances": sorted(" ".join(map(str, pick(row, "address", "port", "service", "state").values()))
-                            for row in rows)}
+        "instances": sorted("{address} {port} {service} {state}".format(**row) for row in rows)}
     if "--consul-port" in node.args and node.api.call("GET", "agent/checks")[0] == 200:
         answers["services"] = {key: pick(service, "Service", "Port", "Tags", "Meta")
                                for key, service in node.api.get("agent/services").items()}
