@@ -76,6 +76,7 @@ size_t hs_utf8_len(const char *s, size_t n);
 /* The length of the character at s, or 0 if a terminal or a log must not show it: invalid UTF-8,
  * a control character, a line separator, or an override of the writing direction. */
 size_t hs_printable_len(const char *s, size_t n);
+bool hs_is_printable(const char *s, size_t n);
 /* Replaces each byte of an unprintable character with '?'. */
 void hs_make_printable(char *text);
 

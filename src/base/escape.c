@@ -26,6 +26,14 @@ size_t hs_printable_len(const char *s, size_t n)
     return is_control || is_layout ? 0 : len;
 }
 
+bool hs_is_printable(const char *s, size_t n)
+{
+    for (size_t i = 0, len; i < n; i += len)
+        if ((len = hs_printable_len(s + i, n - i)) == 0)
+            return false;
+    return true;
+}
+
 void hs_make_printable(char *text)
 {
     for (size_t i = 0, n = strlen(text); i < n;) {

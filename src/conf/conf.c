@@ -93,6 +93,10 @@ int hs_conf_set(struct hs_conf *c, uint32_t i, const char *value, size_t n, char
     }
     memcpy(text, value, n);
     text[n] = '\0';
+    if (conf_exposes_key(conf_table[i].name, text)) {
+        snprintf(why, why_n, "the value looks like a secret key, which belongs in a file");
+        return -1;
+    }
     if (conf_table[i].off == offsetof(struct hs_conf, maxclients))
         c->maxclients_asked = 0;
     enum hs_guard_mode guard = c->guard;

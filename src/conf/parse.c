@@ -237,11 +237,16 @@ static bool is_masked(const char *word, const char *sign)
            strcasestr(hs_redact(word, shown, sizeof(shown)), sign) == NULL;
 }
 
-/* Values other than passwords appear in the log and in replies. */
+bool conf_exposes_key(const char *name, const char *value)
+{
+    return !conf_may_be_secret(name) &&
+           (is_masked(value, "hearsay-") || is_masked(value, "PRIVATE KEY"));
+}
+
 static bool exposes_key(const char *name, const struct hs_arg *args, int n)
 {
-    for (int i = 1; i < n && !conf_may_be_secret(name); i++)
-        if (is_masked(args[i].p, "hearsay-") || is_masked(args[i].p, "PRIVATE KEY"))
+    for (int i = 1; i < n; i++)
+        if (conf_exposes_key(name, args[i].p))
             return true;
     return false;
 }

@@ -99,7 +99,7 @@ static void put_user(struct rewrite *w, const char *line, const char *comment)
     for (size_t n; *line != '\n'; line += n + (line[n] == ' ')) {
         n = strcspn(line, " \n");
         put(w, " ", 1);
-        if (strcspn(line, "\"'\\") < n)
+        if (strcspn(line, "\"'\\\xa0") < n) /* unquoted, U+00A0 is a blank */
             put_quoted(w, line, n);
         else
             put(w, line, n);
@@ -292,16 +292,16 @@ static void reset_other(struct rewrite *w)
     conf_fleet_defaults(&w->other, w->now.fleet, NULL);
 }
 
-/* Loads the text so far into w->other, with the files that it names. */
-static bool read_back(struct rewrite *w)
+/* Loads a text into w->other, with the files that it names. */
+static bool read_back(struct rewrite *w, const struct hs_buffer *text)
 {
     struct conf_loader l = {.c = &w->other, .r = &w->loaded, .place = "", .depth = 1};
     if (w->now.started_in[0] != '\0')
         l.from = w->now.started_in;
     memset(&w->loaded, 0, sizeof(w->loaded));
     reset_other(w);
-    size_t mark_n = hs_text_mark_len(w->out.p, w->out.n);
-    if (w->out.failed || !conf_load_text(&l, w->out.p + mark_n, w->out.n - mark_n))
+    size_t mark_n = hs_text_mark_len(text->p, text->n);
+    if (text->failed || !conf_load_text(&l, text->p + mark_n, text->n - mark_n))
         return false;
     struct hs_conf *c = &w->other;
     char written[sizeof(c->aclfile)];
@@ -315,7 +315,7 @@ static bool read_back(struct rewrite *w)
 /* Appends what the files do not give. If they do not load, only this file's lines count. */
 static bool append_rest(struct rewrite *w)
 {
-    bool is_loaded = read_back(w);
+    bool is_loaded = read_back(w, &w->out);
     if (is_loaded) {
         memset(w->seen, 0, sizeof(w->seen));
         memcpy(w->written_tags, w->other.announce_tags, HS_TAGS_SIZE);
@@ -326,11 +326,22 @@ static bool append_rest(struct rewrite *w)
         return false;
     overrule_deleted(w);
     /* A start without the flag that has the password must fail, instead of being open. */
-    if (conf_needs_login(&w->now) && read_back(w) && !conf_needs_login(&w->other)) {
+    if (conf_needs_login(&w->now) && read_back(w, &w->out) && !conf_needs_login(&w->other)) {
         put_mark(w);
         put(w, CONF_LOGIN_MARK "\n", strlen(CONF_LOGIN_MARK "\n"));
     }
     return true;
+}
+
+/* The next start must accept the new text, unless the old text was at fault already. */
+static bool stays_loadable(struct rewrite *w, const struct hs_buffer *old)
+{
+    if ((old->n > 0 && !read_back(w, old)) || read_back(w, &w->out))
+        return true;
+    bool is_own_line = w->loaded.why[0] == ':';
+    snprintf(w->why, w->why_n, "the next start would refuse the new file, at %s%s",
+             is_own_line ? "line " : "", w->loaded.why + is_own_line);
+    return false;
 }
 
 /* A limit that was lowered for this run's limit of open files is another one's next time. */
@@ -361,7 +372,7 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
         len = hs_text_line_len(old.p + at, old.n - at);
         take_line(w, old.p + at, len);
     }
-    bool ok = append_rest(w) && !old.failed && !w->out.failed;
+    bool ok = append_rest(w) && !old.failed && !w->out.failed && stays_loadable(w, &old);
     if (old.failed || w->out.failed)
         snprintf(why, why_n, "out of memory");
     if (!ok)

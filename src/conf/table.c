@@ -120,6 +120,9 @@ static const char *hostname(const char *text)
  * the name, no stock server can read back its own nodes.conf. */
 static const char *nodename(const char *text)
 {
+    if (!hs_is_printable(text, strlen(text)))
+        return "Announced human node name contained invalid character: it must be UTF-8 text "
+               "without control characters";
     for (; *text != '\0'; text++)
         if ((uint8_t)*text <= ' ' || strchr("!#$%&()*+:;<>?@[]^{|}~,='\"\\\x7f", *text) != NULL)
             return "Announced human node name contained invalid character";
@@ -385,8 +388,9 @@ const struct conf_row conf_table[] = {
          "broadcast enters each zone once, and takes up to about twice as many hops."),
     WORD(SERVER, CONF_CLUSTER, "zone-link-bbr", zone_bbr, zone_bbrs, "auto", ONCE,
          "Whether links to other zones use the congestion control BBR, which keeps its rate under "
-         "packet loss, but stalls a stream for about 0.3 s up to every 10 s. 'auto' keeps the "
-         "host's choice until a link loses packets while messages wait. 'no' always keeps it."),
+         "packet loss, but stalls a stream for about 0.3 s up to every 10 s. 'auto' uses BBR "
+         "only while a link keeps losing packets. 'no' keeps the host's choice, and never replaces "
+         "a lossy link."),
     {"cluster-announce-tag", "tag", SERVER, CONF_CLUSTER, CONF_TAGS, FIELD(announce_tags), 0, 0,
      NULL, NULL, "", "", ONCE,
      "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "

@@ -56,9 +56,11 @@ static void add_details(struct table *t, struct hs_reply instance)
     struct hs_reply tags = reply_field(instance, "service_tags"), tag;
     char text[TAGS_SHOWN + 1] = "";
     size_t n = 0;
-    while (n < sizeof(text) && hs_reply_shift(&tags, &tag))
-        n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%.*s", n > 0 ? "," : "",
-                              REPLY_TEXT(tag));
+    while (n < sizeof(text) && hs_reply_shift(&tags, &tag)) {
+        const char *quote = memchr(tag.text, ',', tag.n) != NULL ? "\"" : "";
+        n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%s%.*s%s", n > 0 ? "," : "", quote,
+                              REPLY_TEXT(tag), quote);
+    }
     hs_make_printable(text);
     table_add(t, PLAIN, "%.*s", REPLY_TEXT(id));
     table_add(t, PLAIN, "%s%s", text, n < sizeof(text) ? "" : "...");

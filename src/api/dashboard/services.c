@@ -19,15 +19,12 @@ static void put_service(struct hs_buffer *out, const char *name, uint16_t port,
     hs_json_string(out, "error", hs_services_error(result, buf));
 }
 
-/* Writes each pair of metadata as a key with the prefix. */
-static void put_meta(struct hs_buffer *out, struct hs_fields f, const char *prefix)
+static void put_meta(struct hs_buffer *out, struct hs_fields f)
 {
     char key[HS_INSTANCE_ID_SIZE];
     for (const char *pair; (pair = hs_fields_next(&f, "meta.")) != NULL;) {
         size_t key_n = strcspn(pair, "=");
-        snprintf(key, sizeof(key), "%s%.*s", prefix, (int)key_n, pair);
-        for (char *p = key; prefix[0] != '\0' && (p = strchr(p, '-')) != NULL;)
-            *p = '_'; /* a label has no hyphens */
+        snprintf(key, sizeof(key), "%.*s", (int)key_n, pair);
         hs_json_string(out, key, pair + key_n + 1);
     }
 }
@@ -41,7 +38,7 @@ static void put_definition(struct hs_buffer *out, const struct hs_definition *d)
         hs_json_string(out, NULL, tag);
     hs_json_close(out, ']');
     hs_json_open(out, "meta", '{');
-    put_meta(out, d->fields, "");
+    put_meta(out, d->fields);
     hs_json_close(out, '}');
 }
 
@@ -82,74 +79,90 @@ static void put_instance(struct hs_buffer *out, const struct hs_topo *t,
     hs_json_string(out, "reason", hs_reason_name(hs_selection_reason(s, in)));
 }
 
+/* The tags of a member, or else the metadata of an instance. */
+struct pairs {
+    const char *kind, *tags;
+    struct hs_fields meta;
+};
+
+static bool next_pair(struct pairs *rest, struct hs_tag *out)
+{
+    if (rest->tags != NULL)
+        return hs_tags_next(&rest->tags, out);
+    const char *pair = hs_fields_next(&rest->meta, "meta.");
+    if (pair == NULL)
+        return false;
+    size_t key_n = strcspn(pair, "=");
+    *out = (struct hs_tag){pair, pair + key_n + 1, key_n, strlen(pair + key_n + 1)};
+    return true;
+}
+
 static char label_char(char c)
 {
     return isalnum((unsigned char)c) ? c : '_';
 }
 
-static bool shares_label(const char *tags, const struct hs_tag *tag)
+/* Whether another of the pairs has the same label. That needs punctuation in the key. */
+static bool shares_label(struct pairs rest, const struct hs_tag *pair)
 {
-    for (struct hs_tag other; hs_tags_next(&tags, &other);) {
+    size_t plain_n = 0;
+    while (plain_n < pair->key_n && isalnum((unsigned char)pair->key[plain_n]))
+        plain_n++;
+    for (struct hs_tag other; plain_n < pair->key_n && next_pair(&rest, &other);) {
         size_t i = 0;
-        while (other.key_n == tag->key_n && i < tag->key_n &&
-               label_char(other.key[i]) == label_char(tag->key[i]))
+        while (other.key_n == pair->key_n && i < pair->key_n &&
+               label_char(other.key[i]) == label_char(pair->key[i]))
             i++;
-        if (i == tag->key_n && other.key != tag->key)
+        if (i == pair->key_n && other.key != pair->key)
             return true;
     }
     return false;
 }
 
-/* Keys that share a label also get a label each, with their punctuation in hexadecimal. */
-static void put_exact_labels(struct hs_buffer *out, const char *tags)
+/* An exact label has the key's punctuation in hexadecimal. */
+static void put_label(struct hs_buffer *out, const char *kind, const struct hs_tag *pair,
+                      bool is_exact)
 {
-    enum { KEY_SIZE = sizeof(LABEL "exact_tag_") + 3 * (size_t)HS_TAGS_BYTES_MAX };
+    enum { KEY_SIZE = sizeof(LABEL "exact_meta_") + 3 * (size_t)HS_TAGS_BYTES_MAX };
     char key[KEY_SIZE];
-    struct hs_tag tag;
-    for (const char *at = tags; hs_tags_next(&at, &tag);) {
-        if (!shares_label(tags, &tag))
-            continue;
-        size_t n = (size_t)snprintf(key, sizeof(key), LABEL "exact_tag_");
-        for (size_t i = 0; i < tag.key_n; i++)
-            n += (size_t)snprintf(key + n, sizeof(key) - n,
-                                  isalnum((unsigned char)tag.key[i]) ? "%c" : "_%02x", tag.key[i]);
-        hs_json_text(out, key, tag.value, tag.value_n);
-    }
+    size_t n = (size_t)snprintf(key, sizeof(key), LABEL "%s%s_", is_exact ? "exact_" : "", kind);
+    for (size_t i = 0; i < pair->key_n; i++)
+        if (is_exact && !isalnum((unsigned char)pair->key[i]))
+            n += (size_t)snprintf(key + n, sizeof(key) - n, "_%02x", pair->key[i]);
+        else
+            key[n++] = label_char(pair->key[i]);
+    key[n] = '\0';
+    hs_json_text(out, key, pair->value, pair->value_n);
 }
 
-/* A label name has only letters, digits and underscores. If two keys give the same name, the value
- * of the later key is used. */
-static void put_tag_labels(struct hs_buffer *out, const char *tags)
+/* A label name has only letters, digits and underscores. If keys give the same name, the last key
+ * has that label, and each of them also gets an exact label. */
+static void put_labels(struct hs_buffer *out, struct pairs all)
 {
-    char labels[HS_TAGS_SIZE] = "", key[sizeof(LABEL "tag_") + HS_TAGS_BYTES_MAX];
-    struct hs_tag tag;
-    for (const char *at = tags; hs_tags_next(&at, &tag);) {
-        for (size_t i = 0; i < tag.key_n; i++)
-            key[i] = label_char(tag.key[i]);
-        tag.key = key;
-        hs_tags_put(labels, &tag);
-    }
-    if (hs_tags_count(labels) < hs_tags_count(tags))
-        put_exact_labels(out, tags);
-    for (const char *at = labels; hs_tags_next(&at, &tag);) {
-        snprintf(key, sizeof(key), LABEL "tag_%.*s", (int)tag.key_n, tag.key);
-        hs_json_text(out, key, tag.value, tag.value_n);
+    struct pairs rest = all;
+    for (struct hs_tag pair; next_pair(&rest, &pair);) {
+        bool is_shared = shares_label(all, &pair);
+        if (is_shared)
+            put_label(out, all.kind, &pair, true);
+        if (!is_shared || !shares_label(rest, &pair))
+            put_label(out, all.kind, &pair, false);
     }
 }
 
-/* As in Prometheus's own discoveries, commas surround each tag, so that one pattern finds it. */
+/* As in Prometheus's own discoveries, commas surround each tag, so that one pattern finds it. A
+ * comma inside a tag becomes %2C, or its parts would pass for tags. */
 static void put_definition_labels(struct hs_buffer *out, const struct hs_definition *d)
 {
-    char joined[2 * HS_INSTANCE_LABELS_MAX + 2] = ",";
-    size_t n = 1;
+    char joined[4 * HS_INSTANCE_LABELS_MAX + 2] = ",", *end = joined + 1;
     struct hs_fields tags = d->fields;
-    for (const char *tag; (tag = hs_fields_next(&tags, "tag=")) != NULL;)
-        n += (size_t)snprintf(joined + n, sizeof(joined) - n, "%s,", tag);
+    for (const char *tag; (tag = hs_fields_next(&tags, "tag=")) != NULL; *end++ = ',')
+        for (; *tag != '\0'; tag++)
+            end = *tag == ',' ? stpcpy(end, "%2C") : mempcpy(end, tag, 1);
     if (strcmp(d->id, d->name) != 0)
         hs_json_string(out, LABEL "instance", d->id);
-    if (n > 1)
+    if (end > joined + 1)
         hs_json_string(out, LABEL "service_tags", joined);
-    put_meta(out, d->fields, LABEL "meta_");
+    put_labels(out, (struct pairs){.kind = "meta", .meta = d->fields});
 }
 
 /* Prometheus drops __meta labels after relabelling, so a new state starts no new series. */
@@ -168,7 +181,7 @@ static void put_target_group(struct hs_buffer *out, const struct hs_topo *t,
     hs_json_string(out, LABEL "state", hs_catalog_state_name(hs_selection_state(s, in)));
     hs_json_string(out, LABEL "member", n->nodename);
     dashboard_put_id(out, LABEL "id", &n->id);
-    put_tag_labels(out, hs_topo_tags(n));
+    put_labels(out, (struct pairs){.kind = "tag", .tags = hs_topo_tags(n)});
     struct hs_description about;
     hs_catalog_describe(t, in->node, in->index, &about);
     put_definition_labels(out, &about.definition);

@@ -36,16 +36,6 @@ static bool is_key(const char *p, size_t n)
     return n > 0;
 }
 
-static bool is_value(const char *p, size_t n)
-{
-    for (size_t i = 0, len; i < n; i += len) {
-        len = hs_printable_len(p + i, n - i);
-        if (len == 0)
-            return false;
-    }
-    return true;
-}
-
 static int compare_key(const struct hs_tag *tag, const char *key, size_t key_n)
 {
     int order = memcmp(tag->key, key, tag->key_n < key_n ? tag->key_n : key_n);
@@ -85,7 +75,7 @@ bool hs_tags_valid(const char *text, size_t size)
     const char *at = text;
     size_t tags_n = 0;
     for (struct hs_tag tag, last = {.key = ""}; hs_tags_next(&at, &tag); last = tag, tags_n++)
-        if (!is_key(tag.key, tag.key_n) || !is_value(tag.value, tag.value_n) ||
+        if (!is_key(tag.key, tag.key_n) || !hs_is_printable(tag.value, tag.value_n) ||
             compare_key(&last, tag.key, tag.key_n) >= 0)
             return false;
     return *at == '\0' && check_limits((size_t)(at - text), tags_n) == HS_TAGS_OK;
@@ -149,7 +139,7 @@ enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag)
     struct hs_tag old;
     if (!is_key(tag->key, tag->key_n))
         return HS_TAGS_BAD_KEY;
-    if (!is_value(tag->value, tag->value_n))
+    if (!hs_is_printable(tag->value, tag->value_n))
         return HS_TAGS_BAD_VALUE;
     bool replaces = hs_tags_find(tags, tag->key, tag->key_n, &old);
     enum hs_tags_err err =

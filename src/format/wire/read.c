@@ -1,6 +1,8 @@
 /* read.c - reads a checked frame in place, and validates its strings. */
 #include "wire_int.h"
 
+#include "hearsay/base.h"
+
 #include <string.h>
 
 /* IDs are validated with SIMD, because they account for half the cost of checking a frame. */
@@ -75,19 +77,19 @@ bool hs_wire_hostname_valid(const char *text)
     return n > 0 && n <= HS_HOSTNAME_MAX;
 }
 
-/* Accepts 1 to HS_HOSTNAME_MAX bytes without spaces, control characters or any of `refused`. */
+/* Accepts 1 to HS_HOSTNAME_MAX bytes of printable text without spaces or any of `refused`. */
 static bool is_name(const char *text, const char *refused)
 {
     size_t n = wire_text_len(text, HS_HOSTNAME_MAX + 1);
 
     for (size_t i = 0; i < n; i++) {
-        if ((uint8_t)text[i] <= ' ' || text[i] == 0x7f)
+        if (text[i] == ' ')
             return false;
         for (const char *r = refused; *r != '\0'; r++)
             if (text[i] == *r)
                 return false;
     }
-    return n > 0 && n <= HS_HOSTNAME_MAX;
+    return n > 0 && n <= HS_HOSTNAME_MAX && hs_is_printable(text, n);
 }
 
 bool hs_wire_nodename_valid(const char *text)

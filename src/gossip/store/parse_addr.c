@@ -34,6 +34,13 @@ static bool string_value(struct nodesconf *p, bool valid, const char *text, cons
     return valid;
 }
 
+/* Servers and older releases store any bytes. As on the bus, such a name counts as none. */
+static bool name_value(struct nodesconf *p, const char *text, const char **into)
+{
+    return string_value(p, nodesconf_nodename_valid(text),
+                        hs_is_printable(text, strlen(text)) ? text : "", into);
+}
+
 static bool shard_value(const char *text, char shard_id[HS_ID_LEN])
 {
     if (strlen(text) != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)text))
@@ -69,7 +76,7 @@ static bool aux_value(struct nodesconf *p, struct hs_topo_node *node, char *fiel
     else if (strcmp(field, "shard-id") == 0)
         ok = shard_value(value, node->shard_id);
     else if (strcmp(field, "nodename") == 0)
-        ok = string_value(p, nodesconf_nodename_valid(value), value, &node->nodename);
+        ok = name_value(p, value, &node->nodename);
     else if (strcmp(field, "client-ipv4") == 0)
         ok = string_value(p, nodesconf_address_valid(value), value, &node->client_ipv4);
     else if (strcmp(field, "client-ipv6") == 0)
@@ -79,7 +86,7 @@ static bool aux_value(struct nodesconf *p, struct hs_topo_node *node, char *fiel
     else if (strcmp(field, "client-tls-port") == 0)
         ok = port_value(value, &node->client_tls_port);
     else if (strcmp(field, "availability-zone") == 0)
-        ok = string_value(p, nodesconf_nodename_valid(value), value, &node->zone);
+        ok = name_value(p, value, &node->zone);
     else
         return keep(p, kept, field, value);
     return ok || nodesconf_refuse(p, "bad value for %s: '%.60s'", field, value);

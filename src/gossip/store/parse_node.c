@@ -62,12 +62,14 @@ static bool master_field(struct nodesconf *p, const struct hs_arg *arg, uint16_t
     return true;
 }
 
-/* The times in the file belong to an earlier process, so any time that is set counts from now. */
+/* The times in the file belong to an earlier process, so any time that is set counts from now.
+ * Releases up to 1.10 wrote a sign after a reset of the clock. */
 static bool time_field(struct nodesconf *p, const struct hs_arg *arg, const char *what,
                        int64_t *time_ms)
 {
     uint64_t v;
-    if (!nodesconf_number(arg->p, arg->n, INT64_MAX, &v)) {
+    size_t sign_n = arg->n > 0 && arg->p[0] == '-';
+    if (!nodesconf_number(arg->p + sign_n, arg->n - sign_n, INT64_MAX, &v)) {
         return nodesconf_refuse(p, "%s '%.*s' is not a time in milliseconds", what,
                                 nodesconf_clip(arg->n), arg->p);
     }

@@ -40,8 +40,7 @@ static void put_number(struct hs_buffer *w, const char *before, uint64_t number)
 
 static void put_time(struct hs_buffer *w, int64_t ms)
 {
-    hs_buffer_puts(w, " ");
-    hs_buffer_put_int(w, ms);
+    put_number(w, " ", hs_topo_shown_ms(ms));
 }
 
 static const char *shard_of(const struct hs_topo *t, const struct hs_topo_node *node)

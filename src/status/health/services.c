@@ -4,7 +4,8 @@
 static void add_service_down(struct assessment *a, const struct hs_catalog_service *s)
 {
     char remedy[HS_HEALTH_REMEDY_LEN];
-    snprintf(remedy, sizeof(remedy), "'hearsayctl services %s' shows the causes", s->name);
+    snprintf(remedy, sizeof(remedy), "'hearsayctl services %s%s' shows the causes",
+             s->name[0] == '-' ? "-- " : "", s->name);
     health_add_cause(a, HS_HEALTH_SERVICE_DOWN, NULL, remedy,
                      "the service %s has no passing instance (0 of %u)", s->name, s->instances.n);
 }

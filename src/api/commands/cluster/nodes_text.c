@@ -42,8 +42,9 @@ void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_
         hs_buffer_printf(out, " %.*s", HS_ID_LEN, t->nodes[n->master].id.hex);
     else
         hs_buffer_put(out, " -", 2);
-    hs_buffer_printf(out, " %" PRId64 " %" PRId64 " %" PRIu64 " %s", n->ping_sent_ms,
-                     n->pong_received_ms, hs_topo_epoch(t, node),
+    hs_buffer_printf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %s",
+                     hs_topo_shown_ms(n->ping_sent_ms), hs_topo_shown_ms(n->pong_received_ms),
+                     hs_topo_epoch(t, node),
                      hs_topo_is_connected(n) ? "connected" : "disconnected");
     hs_owned_ranges_put(out, r, node);
     if (myself)

@@ -172,6 +172,9 @@ START_TEST(a_node_name_cannot_break_a_line_of_nodes_conf)
     ck_assert(!hs_wire_nodename_valid(""));
     ck_assert(hs_wire_nodename_valid("nick-3_x/y.z"));
     ck_assert(hs_wire_nodename_valid("K\xc3\xb6ln:3")); /* stock servers take both */
+    ck_assert(!hs_wire_nodename_valid("K\xf6ln"));      /* Latin-1 */
+    ck_assert(!hs_wire_nodename_valid("a\xc2\x9b"));    /* a C1 control */
+    ck_assert(!hs_wire_zone_valid("a\xe2\x80\xa8"));    /* a line separator */
     for (size_t i = 0; i < sizeof(bad) - 1; i++) {
         text[1] = bad[i];
         ck_assert_msg(!hs_wire_nodename_valid(text), "character %d", bad[i]);

@@ -64,7 +64,7 @@ static const struct {
     {ME ID_B " " ADDR " slave " ID_B " 0 0 7 connected\n" VARS, 2, "its own master"},
     {ME ID_B " " ADDR " master " ID_A " 0 0 7 connected\n" VARS, 2, "must have the flag 'slave'"},
     {ME ID_B " " ADDR " master - x 0 7 connected\n" VARS, 2, "ping-sent 'x'"},
-    {ME ID_B " " ADDR " master - 0 -1 7 connected\n" VARS, 2, "pong-received '-1'"},
+    {ME ID_B " " ADDR " master - 0 --1 7 connected\n" VARS, 2, "pong-received '--1'"},
     {ME ID_B " " ADDR " master - 0 0 7x connected\n" VARS, 2, "'7x' is not an epoch"},
     {ME ID_B " " ADDR " master - 0 0 7 conn\n" VARS, 2, "neither connected nor"},
     {ME_TO(ADDR, " 16384") VARS, 1, "'16384' is not a slot"},

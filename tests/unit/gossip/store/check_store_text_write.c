@@ -23,6 +23,29 @@ START_TEST(each_name_after_the_address_survives_alone)
 }
 END_TEST
 
+START_TEST(a_time_before_1970_is_read_but_not_written)
+{
+    struct hs_topo *t = must_parse(ME ID_B " " ADDR " master - -5000 -6000 7 connected\n" VARS);
+    size_t n;
+    ck_assert_int_eq(t->nodes[1].ping_sent_ms, NOW_MS);
+    t->nodes[1].ping_sent_ms = t->nodes[1].pong_received_ms = -5000;
+    char *text = hs_nodesconf_text(t, &n);
+    ck_assert_ptr_nonnull(strstr(text, " master - 1 1 7 "));
+    hs_free(text);
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(a_stored_name_that_is_no_text_counts_as_none)
+{
+    struct hs_topo *t =
+        must_parse(ME_TO(ADDR ",,nodename=K\xf6ln,availability-zone=\xfc", "") VARS);
+    ck_assert_str_eq(t->nodes[0].nodename, "");
+    ck_assert_str_eq(t->nodes[0].zone, "");
+    hs_topo_destroy(t);
+}
+END_TEST
+
 START_TEST(what_a_newer_server_says_of_the_whole_is_kept)
 {
     static const char text[] = ME "vars currentEpoch 9 lastVoteEpoch 8 newVar 5 other x\n";
@@ -143,6 +166,8 @@ int main(void)
     TCase *tc = tcase_create("text");
     tcase_add_test(tc, each_name_after_the_address_survives_alone);
     tcase_add_test(tc, what_a_newer_server_says_of_the_whole_is_kept);
+    tcase_add_test(tc, a_time_before_1970_is_read_but_not_written);
+    tcase_add_test(tc, a_stored_name_that_is_no_text_counts_as_none);
     tcase_add_test(tc, own_tags_are_in_the_vars_line);
     tcase_add_test(tc, a_field_with_nothing_to_say_is_left_out);
     tcase_add_test(tc, a_name_no_loader_could_read_is_left_out);
