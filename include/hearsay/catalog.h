@@ -148,6 +148,15 @@ struct hs_description {
 bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
                          struct hs_description *out);
 
+enum { HS_NODE_NAME_SIZE = HS_HOSTNAME_MAX + 1 + HS_CATALOG_ID_LEN + 1 };
+/* The member's unique name, in `buf` or in the snapshot. `has_namesakes` may be false if
+ * hs_catalog_namesakes() is 0, which saves a search. */
+const char *hs_catalog_node_name(const struct hs_topo *t, uint32_t node, bool has_namesakes,
+                                 char buf[HS_NODE_NAME_SIZE]);
+/* Like hs_catalog_members(), but also finds every name of hs_catalog_node_name(). */
+const struct hs_instance *hs_catalog_resolve(const struct hs_topo *t, const char *name,
+                                             size_t name_n, uint32_t *n, bool *exists);
+
 /* Whether another member that is in service has the node's name. Needs a catalog with names. */
 bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node);
 /* Whether the node is out of service, and such a member also has its address. */

@@ -415,9 +415,20 @@ bool hs_conf_guard_auth_allows(const struct hs_conf *c, const char *ip);
 /* Whether consul-register-from admits writes from this address. Loopback is always admitted. */
 bool hs_conf_consul_allows(const struct hs_conf *c, const char *ip);
 
-/* Whether an HTTP Host header has an IP address, localhost, or a name of this node. Any other name
- * can belong to a web page that has made its name resolve to this host (DNS rebinding). */
-bool hs_conf_is_own_host(const struct hs_conf *c, const char *host);
+struct hs_conf_http_request {
+    const char *host, *version; /* `host` is NULL without a Host header */
+    uint16_t port;              /* at which the request has arrived */
+    const char *(*header)(void *connection, const char *name); /* NULL for a missing header */
+    void *connection;
+};
+
+#define HS_REBOUND_TEXT \
+    "a browser has used an unknown host name. Use localhost or an IP address, or make the " \
+    "reverse proxy send such an address as Host"
+
+/* Whether the request may come from a web page whose name resolves to this host (DNS rebinding). A
+ * reverse proxy is responsible for the names that it serves. */
+bool hs_conf_may_be_rebound(const struct hs_conf *c, const struct hs_conf_http_request *q);
 
 /* ---- CONFIG GET and SET ---- */
 

@@ -164,7 +164,7 @@ class Api(unittest.TestCase):
         refused: List[Dict[str, str]] = [
             {"Host": "attacker.example.com"}, {"Host": f"attacker.example.com:{self.port}"},
             {"Host": "localhost.attacker.example.com"}, {"Host": "127.0.0.1.attacker.example.com"},
-            {"Host": ""}, {"Host": "x" * 300},
+            {"Host": f":{self.port}"}, {"Host": "x" * 300 + ".example.com"},
             {"Origin": "http://attacker.example.com"}, {"Origin": "null"},
             {"Origin": f"http://127.0.0.1:{self.port + 1}"},
             {"Sec_Fetch_Site": "cross-site", "Sec_Fetch_Mode": "no-cors"},
@@ -172,7 +172,7 @@ class Api(unittest.TestCase):
         ]
         for path in ("/api/cluster", "/api/events", "/"):
             for headers in refused:
-                status, _, answer = self.get(path, **headers)
+                status, _, answer = self.get(path, Accept_Language="en", **headers)
                 self.assertEqual(status, 403, (path, headers))
                 self.assertIsNone(answer.headers["Access-Control-Allow-Origin"])
         welcome: List[Dict[str, str]] = [
@@ -181,7 +181,7 @@ class Api(unittest.TestCase):
             {"Sec_Fetch_Site": "cross-site", "Sec_Fetch_Mode": "navigate"},
         ]
         for headers in welcome:
-            status, _, answer = self.get("/api/cluster", **headers)
+            status, _, answer = self.get("/api/cluster", Accept_Language="en", **headers)
             self.assertEqual(status, 200, headers)
             self.assertIsNone(answer.headers["Access-Control-Allow-Origin"])
         self.assertEqual(self.get("/metrics", Host="prometheus.example.com")[0], 200)

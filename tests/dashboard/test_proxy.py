@@ -13,6 +13,7 @@ PATHS = ("/", "/page.js", "/api/cluster", "/metrics", "/healthz")
 # What nginx adds in its usual configuration.
 NGINX = ["Host: status.example.com", "X-Forwarded-For: 192.0.2.7", "X-Forwarded-Proto: https",
          "Connection: close"]
+PERSON = "Accept-Language: en"  # browsers send this, and programs do not
 
 
 class Proxy(unittest.TestCase):
@@ -50,6 +51,10 @@ class Proxy(unittest.TestCase):
         self.assertIn(b'hearsay_http_refused_total{limit="headers"} 2\n',
                       self.send("/metrics", NGINX)[2].read())
 
+    def test_a_url_with_too_many_parameters_gets_414(self):
+        for n, status in (1000, 200), (1001, 414), (20000, 414):
+            self.assertEqual(self.status("/metrics?" + "&".join("a" * n), NGINX), status, n)
+
     def test_every_form_of_request_target_and_version(self):
         for path in PATHS:
             for target in (f"{path}?rd=%2Fa%3Fb&empty&x=", f"http://status.example.com{path}",
@@ -58,7 +63,7 @@ class Proxy(unittest.TestCase):
                     self.assertEqual(self.status(target, NGINX, version=version), 200, target)
         self.assertEqual(self.status("http://127.0.0.1", NGINX), 200)
         self.assertEqual(self.status("/api/cluster", [], version="1.0"), 200)
-        self.assertEqual(self.status("http://other.example.com/", ["Host: 127.0.0.1"]), 403)
+        self.assertEqual(self.status("http://other.example.com/", ["Host: 127.0.0.1", PERSON]), 403)
 
     def test_head_has_no_body_and_takes_no_listener_place(self):
         for path in PATHS + ("/api/events",) * 40:
@@ -93,13 +98,20 @@ class Proxy(unittest.TestCase):
                        "Origin: https://status.example.com"]),
                 (200, ["Host: 127.0.0.1", "Sec-Fetch-Site: same-origin",
                        "Origin: https://status.example.com"]),
+                (200, ["Host: upstream", "Connection: close"]),  # nginx without settings
                 (403, [name]),
+                (403, ["Host: page", browser]),
+                (403, [f"Host: page:{self.port}"]),
                 (403, [name, browser, forwarded]),  # through a mapped port
                 (403, [f"{name}:{self.port}", forwarded]),
                 (403, [f"{name}:{self.port}", "Via: 1.1 forward-proxy"]),
                 (403, NGINX + ["Origin: https://other.example.com"]),
                 (403, NGINX + ["Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: cors"])):
-            self.assertEqual(self.status("/api/cluster", headers), status, headers)
+            self.assertEqual(self.status("/api/cluster", [*headers, PERSON]), status, headers)
+        self.assertEqual(self.status("/api/cluster", [name, PERSON], version="1.0"), 200)
+        self.assertEqual(self.status("/api/cluster", [name, browser, "User-Agent: Gecko"]), 403)
+        self.assertEqual(self.status("/api/cluster", [f"{name}:{self.port}", browser]), 200)
+        lib.wait_until(lambda: "make the reverse proxy send" in self.node.read_log(), 30)
 
 
 if __name__ == "__main__":

@@ -354,8 +354,10 @@ class Registration(ConsulCase):
                 (400, "PUT", "agent/service/register", "{", {}),
                 (400, "PUT", "agent/service/register", None, {"Content-Length": "999999"}),
                 (403, "PUT", "agent/service/register", None, {"Origin": "http://page.example"}),
-                (403, "PUT", "agent/service/register", None, {"Host": "page.example:8500"}),
-                (403, "GET", "catalog/services", None, {"Host": "page.example:8500"}),
+                *((403, method, path, None, {"Host": "page.example:8500", "Accept-Language": "en"})
+                  for method, path in (("PUT", "agent/service/register"), ("GET", "agent/self"))),
+                (200, "GET", "catalog/services", None, {"Host": "consul.service.consul:8500"}),
+                (200, "GET", "catalog/services", None, {"Host": "pool", "Accept-Language": "en"}),
                 (403, "GET", "catalog/services", None, {"Sec-Fetch-Site": "cross-site"}),
                 (405, "POST", "agent/service/register", None, {}),
                 (405, "GET", "agent/service/deregister/web", None, {}),
@@ -368,6 +370,7 @@ class Registration(ConsulCase):
                 *((400, "GET", f"health/service/web?{query}", None, {}) for query in
                   ("filter=x", "dc=other", "ns=a", "peer=a", "index=x", "wait=x", "passing=x"))]:
             self.assertEqual(node.api.call(method, path, body, headers)[0], code, (path, headers))
+        self.wait(lambda: "refused a read" in node.read_log())
         self.assertEqual(node.api.get("catalog/services?dc=prod&stale=&token=t"), {})
 
     def test_registration_is_off_by_default_and_needs_a_loopback_peer(self):

@@ -2,52 +2,26 @@
  *
  * Any site that is open in a browser can make it request any address. The site cannot read the
  * answer, because no CORS header is ever sent, unless the browser takes this port for that site
- * (DNS rebinding). Without a password, a request must therefore use an address or one of this
- * node's names, or come from a reverse proxy, which is then responsible for the names it serves.
+ * (DNS rebinding). Without a password, a request that may be rebound is therefore refused.
  */
 #include "server.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-static const char *header(struct MHD_Connection *c, const char *name)
+static const char *header(void *c, const char *name)
 {
     return MHD_lookup_connection_value(c, MHD_HEADER_KIND, name);
 }
 
-static bool is_ours(struct hs_http *m, const char *host)
+static bool may_be_rebound(struct hs_http *m, struct MHD_Connection *c, const struct target *t)
 {
+    const struct hs_conf_http_request q = {t->host, t->version, m->conf.conf->metrics_port, header,
+                                           c};
     const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    bool is_own = hs_conf_is_own_host(&view->conf, host);
+    bool is_rebound = hs_conf_may_be_rebound(&view->conf, &q);
     hs_snapshot_end(m->conf.snapshot, m->conf.reader);
-    return is_own;
-}
-
-/* ---- reverse proxies ---- */
-
-static bool names_our_port(const struct hs_conf *conf, const char *host)
-{
-    const char *rest = host[0] == '[' ? host + strcspn(host, "]") : host;
-    rest += strcspn(rest, ":/");
-    unsigned long port = *rest == ':' ? strtoul(rest + 1, NULL, 10) : 80;
-    return port == conf->metrics_port;
-}
-
-/* A script in a rebound page can add X-Forwarded-For. It cannot change the port in Host, nor the
- * "Connection: keep-alive" that browsers send, and it cannot set Via. Browsers send Sec-Fetch-Site
- * to a foreign name only over HTTPS, where rebinding fails on the certificate. */
-static bool is_proxied(const struct hs_conf *conf, struct MHD_Connection *c, const char *host)
-{
-    static const char *const signs[] = {"Forwarded",         "X-Forwarded-For", "X-Forwarded-Host",
-                                        "X-Forwarded-Proto", "X-Real-IP",       "Via"};
-    bool is_forwarded = false;
-    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
-        is_forwarded = is_forwarded || header(c, signs[i]) != NULL;
-    const char *connection = header(c, "Connection");
-    bool may_be_browser = connection != NULL && strcmp(connection, "keep-alive") == 0 &&
-                          header(c, "Via") == NULL && header(c, "Sec-Fetch-Site") == NULL;
-    return is_forwarded && !may_be_browser && !names_our_port(conf, host);
+    return is_rebound;
 }
 
 /* ---- other sites ---- */
@@ -139,10 +113,8 @@ unsigned access_refused(struct hs_http *m, struct MHD_Connection *c, const struc
         *why = "cross-site request refused; open the dashboard directly";
         return MHD_HTTP_FORBIDDEN;
     }
-    if (t->host != NULL && !has_password(conf) && !is_ours(m, t->host) &&
-        !is_proxied(conf, c, t->host)) {
-        *why = "unknown host name: use this node's address, or set metrics-user and "
-               "metrics-password. A reverse proxy should send this node's address as Host";
+    if (!has_password(conf) && may_be_rebound(m, c, t)) {
+        *why = HS_REBOUND_TEXT ". With metrics-user and metrics-password, any name works";
         return MHD_HTTP_FORBIDDEN;
     }
     return 0;

@@ -90,8 +90,9 @@ static struct MHD_Daemon *serve(struct hs_http *m, int fd)
         flags, 0, NULL, NULL, http_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
         limits_track, &m->limits, MHD_OPTION_NOTIFY_COMPLETED, listings_end_request, m,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)IDLE_S, MHD_OPTION_ARRAY, more, MHD_OPTION_END);
+        MHD_OPTION_URI_LOG_CALLBACK, limits_check_url, m, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)REQUEST_MAX, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_ARRAY,
+        more, MHD_OPTION_END);
 }
 
 void hs_http_renew(struct hs_http *m)

@@ -5,6 +5,8 @@
  */
 #include "server.h"
 
+#include "hearsay/url_limit.h"
+
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <string.h>
@@ -18,7 +20,8 @@ enum {
     OPEN_MAX = CONNECTIONS_MAX - 8, /* the library needs a moment to close a displaced one */
     HEADER_BYTES_MAX = 64 * 1024,   /* twice what nginx forwards by default */
     HEADER_LINES_MAX = 256,
-    LOG_EVERY_MS = 10000, /* for each limit, because clients can provoke the line */
+    URL_PARAMETERS_MAX = 1000, /* each takes 64 bytes of the connection's memory */
+    LOG_EVERY_MS = 10000,      /* for each limit, because clients can provoke the line */
 };
 
 static const struct {
@@ -30,7 +33,7 @@ static const struct {
     [LIMIT_CONNECTIONS] = {MHD_HTTP_SERVICE_UNAVAILABLE,
                            "the limit of 64 connections per address, or 96 in total, is reached"},
     [LIMIT_HEADERS] = {MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
-                       "the request headers exceed 64 KiB or 256 lines"},
+                       "the request headers exceed 64 KiB, 256 lines or 1,000 parameters"},
     [LIMIT_REPLIES] = {MHD_HTTP_SERVICE_UNAVAILABLE,
                        "the memory limit for large replies is reached"},
 };
@@ -61,20 +64,38 @@ static uint32_t connections_of(const struct limits *l, const struct in6_addr *pe
     return n;
 }
 
+static bool is_due(int64_t *log_after_ms)
+{
+    int64_t now_ms = hs_clock().mono.ms;
+    if (now_ms < *log_after_ms)
+        return false;
+    *log_after_ms = now_ms + LOG_EVERY_MS;
+    return true;
+}
+
+static const char *text_of(const struct in6_addr *peer, char ip[INET6_ADDRSTRLEN])
+{
+    return IN6_IS_ADDR_V4MAPPED(peer) ? inet_ntop(AF_INET, &peer->s6_addr[12], ip, INET6_ADDRSTRLEN)
+                                      : inet_ntop(AF_INET6, peer, ip, INET6_ADDRSTRLEN);
+}
+
 static void count(struct limits *l, enum http_limit which, const struct in6_addr *peer)
 {
-    char ip[INET6_ADDRSTRLEN] = "";
-    int64_t now_ms = hs_clock().mono.ms;
+    char ip[INET6_ADDRSTRLEN];
     l->refused[which]++;
-    if (now_ms < l->log_after_ms[which])
-        return;
-    l->log_after_ms[which] = now_ms + LOG_EVERY_MS;
-    if (IN6_IS_ADDR_V4MAPPED(peer))
-        inet_ntop(AF_INET, &peer->s6_addr[12], ip, sizeof(ip));
-    else
-        inet_ntop(AF_INET6, peer, ip, sizeof(ip));
-    hs_log(HS_LOG_WARNING, "The metrics port refused a request from %s: %s (%" PRIu64 " so far).",
-           ip, refusals[which].text, l->refused[which]);
+    if (is_due(&l->log_after_ms[which]))
+        hs_log(HS_LOG_WARNING,
+               "The metrics port refused a request from %s: %s (%" PRIu64 " so far).",
+               text_of(peer, ip), refusals[which].text, l->refused[which]);
+}
+
+void limits_log_forbidden(struct limits *l, struct MHD_Connection *c, const char *why)
+{
+    char ip[INET6_ADDRSTRLEN];
+    struct in6_addr peer = peer_of(c);
+    if (is_due(&l->log_forbidden_after_ms))
+        hs_log(HS_LOG_WARNING, "The metrics port refused a request from %s: %s.",
+               text_of(&peer, ip), why);
 }
 
 void limits_count(struct limits *l, struct MHD_Connection *c, enum http_limit which)
@@ -86,6 +107,21 @@ void limits_count(struct limits *l, struct MHD_Connection *c, enum http_limit wh
 void limits_disconnect(struct MHD_Connection *c)
 {
     shutdown(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, SHUT_RDWR);
+}
+
+/* Only the library can write to a TLS connection, so that client gets no status. */
+void *limits_check_url(void *http, const char *url, struct MHD_Connection *c)
+{
+    struct hs_http *m = http;
+    if (hs_url_fits(url, HEADER_BYTES_MAX, URL_PARAMETERS_MAX))
+        return NULL;
+    limits_count(&m->limits, c, LIMIT_HEADERS);
+    if (m->keys.cert != NULL)
+        limits_disconnect(c);
+    else
+        hs_url_refuse(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                      refusals[LIMIT_HEADERS].text);
+    return c;
 }
 
 /* Closes the connection that has gone longest without a request; of this address, unless that is

@@ -210,9 +210,10 @@ static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, c
 
 /* A proxy may send the absolute form, "http://host/path", whose host overrides the Host header
  * (RFC 9112, 3.2.2). One that strips a path prefix may leave a doubled slash. */
-static struct target target_of(struct MHD_Connection *c, const char *url)
+static struct target target_of(struct MHD_Connection *c, const char *url, const char *version)
 {
     struct target t = {.path = url,
+                       .version = version,
                        .host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host")};
     if (strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0) {
         t.host = strstr(url, "://") + 3;
@@ -230,7 +231,9 @@ enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url
 {
     struct hs_http *m = ctx;
     const char *why;
-    (void)version, (void)body;
+    (void)body;
+    if (*request == c) /* limits_check_url() has refused it */
+        return MHD_NO;
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
         return http_answer_text(c, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET and HEAD are supported",
                                 "Allow", "GET, HEAD");
@@ -245,7 +248,7 @@ enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url
     enum MHD_Result result;
     if (listings_continue(m, c, &result))
         return result;
-    struct target target = target_of(c, url);
+    struct target target = target_of(c, url, version);
     limits_touch(&m->limits, c, false);
     enum http_limit limit = limits_exceeded(&m->limits, c, target.is_probe);
     if (limit != HTTP_LIMITS)
@@ -254,7 +257,9 @@ enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url
     if (refused == MHD_HTTP_UNAUTHORIZED)
         return http_answer_text(c, refused, why, "WWW-Authenticate",
                                 "Basic realm=\"hearsay\", charset=\"UTF-8\"");
-    if (refused != 0)
+    if (refused != 0) {
+        limits_log_forbidden(&m->limits, c, why);
         return http_answer_text(c, refused, why, NULL, NULL);
+    }
     return answer_get(m, c, target.path, strcmp(method, "HEAD") == 0);
 }

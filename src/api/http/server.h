@@ -50,12 +50,15 @@ struct limits {
     uint64_t turns;
     bool has_closed; /* a connection, in the last MHD_run() */
     uint64_t refused[HTTP_LIMITS];
-    int64_t log_after_ms[HTTP_LIMITS]; /* mono */
+    int64_t log_after_ms[HTTP_LIMITS], log_forbidden_after_ms; /* mono */
 };
 
 /* A callback for MHD_start_daemon(); ctx is the struct limits. */
 void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
                   enum MHD_ConnectionNotificationCode code);
+/* A callback for MHD_start_daemon(). Returns `c` if it has refused the request, and else NULL. */
+void *limits_check_url(void *http, const char *url, struct MHD_Connection *c);
+void limits_log_forbidden(struct limits *l, struct MHD_Connection *c, const char *why);
 /* The connection has completed a request, or has become an event stream. */
 void limits_touch(struct limits *l, struct MHD_Connection *c, bool is_stream);
 /* The limit that this request exceeds, or HTTP_LIMITS for none. */
@@ -167,6 +170,7 @@ enum MHD_Result view_answer(struct hs_http *m, struct MHD_Connection *c);
 
 /* What a request asks for. */
 struct target {
+    const char *version;
     const char *path;
     const char *host; /* up to a '/' or the end; NULL if the request names none */
     bool is_probe;    /* /healthz or /readyz */

@@ -2,15 +2,13 @@
  *
  * A web page can make a browser send requests. Browsers mark such requests with Origin or
  * Sec-Fetch-Site, except for reads by a page whose own name resolves to this host (DNS rebinding).
- * Those reads have the page's name in Host. Programs on other hosts use any name, so there an
- * unknown name is refused only if the other headers are a browser's.
  */
 #include "consul_int.h"
 
 #include <arpa/inet.h>
 #include <strings.h>
 
-static const char *header(struct MHD_Connection *c, const char *name)
+static const char *header(void *c, const char *name)
 {
     return MHD_lookup_connection_value(c, MHD_HEADER_KIND, name);
 }
@@ -27,17 +25,6 @@ const char *access_peer(struct MHD_Connection *c, char ip[HS_IP_LEN])
     size_t off = peer->sa_family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
                                              : offsetof(struct sockaddr_in, sin_addr);
     return inet_ntop(peer->sa_family, (const char *)peer + off, ip, HS_IP_LEN);
-}
-
-/* Every browser sends Accept-Language, and fetch() outside a browser sends "*". A page can do that
- * too, but it can neither add Sec-Fetch-Mode, as Node does, nor remove Connection. */
-static bool may_be_browser(struct MHD_Connection *c)
-{
-    const char *language = header(c, "Accept-Language");
-    if (language == NULL || strcmp(language, "*") != 0)
-        return language != NULL;
-    return starts_with(header(c, "User-Agent"), "Mozilla/") ||
-           (header(c, "Sec-Fetch-Mode") == NULL && header(c, "Connection") != NULL);
 }
 
 /* Only hashes are compared, so the time of the comparison says nothing about the token. */
@@ -69,21 +56,24 @@ static bool has_token(struct hs_consul *s, struct MHD_Connection *c)
            is_token(s, MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "token"));
 }
 
-bool access_allows(struct hs_consul *s, const struct request *q, const struct hs_conf *conf,
-                   struct refusal *r)
+bool access_allows(struct hs_consul *s, const struct request *q, const char *version,
+                   const struct hs_conf *conf, struct refusal *r)
 {
     struct MHD_Connection *c = q->connection;
     char ip[HS_IP_LEN];
-    const char *host = header(c, "Host"), *site = header(c, "Sec-Fetch-Site");
-    bool is_local = starts_with(access_peer(c, ip), "127.") || strcmp(ip, "::1") == 0;
+    const char *site = header(c, "Sec-Fetch-Site");
+    const struct hs_conf_http_request http = {header(c, "Host"), version, conf->consul_port, header,
+                                              c};
+    access_peer(c, ip);
     if (!hs_conf_client_allows(
             conf, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr))
         return refuse(r, MHD_HTTP_FORBIDDEN, "this node's 'client-allow' does not include %s", ip);
     if (header(c, "Origin") != NULL || (site != NULL && (q->is_write || strcmp(site, "none") != 0)))
-        return refuse(r, MHD_HTTP_FORBIDDEN, "requests from web pages are refused");
-    if (host != NULL && (is_local || may_be_browser(c)) && !hs_conf_is_own_host(conf, host))
         return refuse(r, MHD_HTTP_FORBIDDEN,
-                      "unknown host name in the Host header: use localhost or an IP address");
+                      "requests from web pages are refused: call the API from a program, without "
+                      "the headers Origin and Sec-Fetch-Site");
+    if (hs_conf_may_be_rebound(conf, &http))
+        return refuse(r, MHD_HTTP_FORBIDDEN, HS_REBOUND_TEXT);
     if (!q->is_write)
         return true;
     if (!conf->consul_register)

@@ -24,7 +24,9 @@
 
 enum {
     TOPIC_BUCKETS = 2048,
-    CONNECTION_BYTES = 10 << 10, /* for the headers of a request and of its reply */
+    CONNECTION_BYTES = 16 << 10, /* for the headers of a request and of its reply */
+    URL_BYTES_MAX = 8000,        /* beyond either limit, a request gets 414 */
+    URL_PARAMETERS_MAX = 100,    /* each takes 64 bytes of the connection's memory */
     BODY_MAX = 128 << 10,
     WHY_SIZE = 400,
 };
@@ -78,7 +80,8 @@ struct refusals {
 
 /* Counts the refusal with this hash, and says whether to log it. */
 bool refusals_are_due(struct refusals *all, uint64_t hash, hs_mono now);
-void refusals_log(struct refusals *all, struct MHD_Connection *c, const char *path,
+struct request;
+void refusals_log(struct refusals *all, const struct request *q, const char *path,
                   const struct refusal *r);
 
 /* ---- query.c: what a read asks for ---- */
@@ -139,8 +142,7 @@ struct source {
     struct hs_registry *registry; /* may be NULL */
 };
 
-enum { NODE_NAME_SIZE = 256 + 1 + HS_CATALOG_ID_LEN };
-const char *object_node_name(const struct source *from, uint32_t node, char buf[NODE_NAME_SIZE]);
+const char *object_node_name(const struct source *from, uint32_t node, char buf[HS_NODE_NAME_SIZE]);
 json_t *object_node(const struct source *from, uint32_t node);
 json_t *object_tags(const struct hs_definition *d);
 json_t *object_service(const struct hs_definition *d);
@@ -336,8 +338,8 @@ static inline const struct hs_published *consul_view(const struct hs_consul *s)
 }
 
 /* access.c */
-bool access_allows(struct hs_consul *s, const struct request *q, const struct hs_conf *conf,
-                   struct refusal *r);
+bool access_allows(struct hs_consul *s, const struct request *q, const char *version,
+                   const struct hs_conf *conf, struct refusal *r);
 /* The client's address. Returns ip. */
 const char *access_peer(struct MHD_Connection *c, char ip[HS_IP_LEN]);
 
@@ -386,6 +388,8 @@ int64_t waiters_due_ms(const struct hs_consul *s);
 enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const char *path,
                                 const char *method, const char *version, const char *part,
                                 size_t *part_n, void **request);
+/* Returns the first value of `*request`. */
+void *requests_check_url(void *server, const char *url, struct MHD_Connection *c);
 void requests_end(void *server, struct MHD_Connection *c, void **request,
                   enum MHD_RequestTerminationCode code);
 

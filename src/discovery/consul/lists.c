@@ -235,7 +235,7 @@ static void put_nodes(struct output *o, enum endpoint endpoint)
 /* HS_NIL if no member has the name in the path. */
 static uint32_t find_node(const struct output *o)
 {
-    char buf[NODE_NAME_SIZE];
+    char buf[HS_NODE_NAME_SIZE];
     for (uint32_t i = 0; i < o->from->topo->nodes_n; i++)
         if (is_listed(&o->from->topo->nodes[i]) &&
             strcasecmp(object_node_name(o->from, i, buf), o->name) == 0)

@@ -27,16 +27,9 @@ static int modify_index(uint64_t hash)
     return 1 + (int)(hash % INT32_MAX);
 }
 
-/* Clients key nodes by name, so a member without a unique name also gets a prefix of its ID. */
-const char *object_node_name(const struct source *from, uint32_t node, char buf[NODE_NAME_SIZE])
+const char *object_node_name(const struct source *from, uint32_t node, char buf[HS_NODE_NAME_SIZE])
 {
-    const struct hs_topo_node *n = &from->topo->nodes[node];
-    if (n->nodename[0] != '\0' &&
-        (from->namesakes == 0 || !hs_catalog_has_namesake(from->topo, node)))
-        return n->nodename;
-    snprintf(buf, NODE_NAME_SIZE, "%s%s%.*s", n->nodename, n->nodename[0] != '\0' ? "-" : "",
-             HS_CATALOG_ID_LEN, n->id.hex);
-    return buf;
+    return hs_catalog_node_name(from->topo, node, from->namesakes != 0, buf);
 }
 
 static json_t *uuid_of(const struct hs_topo_node *n)
@@ -69,7 +62,7 @@ static json_t *node_with(const struct source *from, uint32_t node, const char *m
                          uint64_t hash)
 {
     const struct hs_topo_node *n = &from->topo->nodes[node];
-    char buf[NODE_NAME_SIZE];
+    char buf[HS_NODE_NAME_SIZE];
     const char *address = hs_catalog_address(from->topo, node);
     const char *name = object_node_name(from, node, buf);
     hash = hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN));
@@ -192,7 +185,7 @@ json_t *object_catalog_entry(const struct source *from, uint32_t node,
 json_t *object_member(const struct source *from, uint32_t node)
 {
     const struct hs_topo_node *n = &from->topo->nodes[node];
-    char name[NODE_NAME_SIZE];
+    char name[HS_NODE_NAME_SIZE];
     bool is_alive = node == 0 || hs_catalog_is_in_service(n);
     int status = n->has_left ? SERF_LEFT : is_alive ? SERF_ALIVE : SERF_FAILED;
     return json_pack(
@@ -223,7 +216,7 @@ static json_t *settings_of(const struct hs_conf *conf)
 json_t *object_self(const struct source *from)
 {
     const struct hs_topo_node *n = &from->topo->nodes[0];
-    char name[NODE_NAME_SIZE];
+    char name[HS_NODE_NAME_SIZE];
     return json_pack("{s{ss ss so sb ss ss} so so so s{ss} s{s{ss}}}", "Config", "Datacenter",
                      hs_conf_datacenter(from->conf), "NodeName", object_node_name(from, 0, name),
                      "NodeID", uuid_of(n), "Server", false, "Version", API_LEVEL, "Revision",
@@ -256,7 +249,7 @@ static bool add_check(json_t *checks, const char *node, const struct hs_definiti
 /* Only its instances announce a member's reason, so a member without any knows more than others. */
 bool object_add_drain(json_t *checks, const struct source *from, uint32_t node)
 {
-    char name[NODE_NAME_SIZE], own[HS_DRAIN_REASON_SIZE];
+    char name[HS_NODE_NAME_SIZE], own[HS_DRAIN_REASON_SIZE];
     struct hs_description about;
     const char *reason = "";
     if (!from->topo->nodes[node].is_drained)
@@ -273,7 +266,7 @@ bool object_add_drain(json_t *checks, const struct source *from, uint32_t node)
 
 bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node, bool is_alive)
 {
-    char name[NODE_NAME_SIZE];
+    char name[HS_NODE_NAME_SIZE];
     struct check state = {"serfHealth", "Serf Health Status", "", is_alive ? "passing" : "critical",
                           is_alive ? "Agent alive and reachable" : "Agent not live or unreachable"};
     return add_check(checks, object_node_name(from, node, name), NULL, state) &&
@@ -306,7 +299,7 @@ bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
                        const struct hs_description *about, unsigned owners)
 {
     const struct hs_definition *d = &about->definition;
-    char buf[NODE_NAME_SIZE], id[HS_INSTANCE_ID_SIZE + 32];
+    char buf[HS_NODE_NAME_SIZE], id[HS_INSTANCE_ID_SIZE + 32];
     const char *name = object_node_name(from, node, buf);
     const uint16_t *result = about->results;
     for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); result++) {
@@ -328,7 +321,7 @@ bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
 bool object_add_own_member_checks(json_t *checks, const struct source *from,
                                   const struct hs_listing *l)
 {
-    char buf[NODE_NAME_SIZE];
+    char buf[HS_NODE_NAME_SIZE];
     const char *name = object_node_name(from, 0, buf);
     const uint16_t *result = l->results;
     for (struct hs_fields rest = l->definitions->v[0].fields, f;

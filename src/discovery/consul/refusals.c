@@ -1,4 +1,4 @@
-/* refusals.c - logs refused writes, because some clients hide the status.
+/* refusals.c - logs refused writes and forbidden reads, because some clients hide the status.
  *
  * Each distinct refusal is logged once per period, so that a client that repeats itself does not
  * hide the others. Beyond REFUSALS_LOGGED_MAX distinct refusals in a period, they are only counted.
@@ -21,15 +21,15 @@ bool refusals_are_due(struct refusals *all, uint64_t hash, hs_mono now)
     return unused != NULL;
 }
 
-void refusals_log(struct refusals *all, struct MHD_Connection *c, const char *path,
+void refusals_log(struct refusals *all, const struct request *q, const char *path,
                   const struct refusal *r)
 {
     char ip[HS_IP_LEN];
-    access_peer(c, ip);
+    access_peer(q->connection, ip);
     uint64_t hash = hs_wire_mix(hs_hash(ip, strlen(ip)), hs_hash(r->why, strlen(r->why)));
     if (refusals_are_due(all, hash, hs_clock().mono))
         hs_log(HS_LOG_WARNING,
-               "consul-port refused a write from %s to %.200s with status %u (%" PRIu64
+               "consul-port refused a %s from %s to %.200s with status %u (%" PRIu64
                " so far): %s.",
-               ip, path, r->status, all->n, r->why);
+               q->is_write ? "write" : "read", ip, path, r->status, all->n, r->why);
 }

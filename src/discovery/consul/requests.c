@@ -5,6 +5,8 @@
  */
 #include "consul_int.h"
 
+#include "hearsay/url_limit.h"
+
 #include <stdlib.h>
 
 enum {
@@ -17,8 +19,8 @@ enum {
 static enum MHD_Result send_refusal(struct hs_consul *s, const struct request *q, const char *path,
                                     const struct refusal *r)
 {
-    if (q->is_write)
-        refusals_log(&s->refusals, q->connection, path, r);
+    if (q->is_write || r->status == MHD_HTTP_FORBIDDEN)
+        refusals_log(&s->refusals, q, path, r);
     return reply_text(q->connection, r->status, r->why, 0);
 }
 
@@ -42,12 +44,22 @@ static void refer(struct hs_consul *s, struct request *q, struct topic *t)
     q->topic = t;
 }
 
+/* The server's own address marks a request that has been refused. */
+void *requests_check_url(void *server, const char *url, struct MHD_Connection *c)
+{
+    if (hs_url_fits(url, URL_BYTES_MAX, URL_PARAMETERS_MAX))
+        return NULL;
+    hs_url_refuse(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                  "the URL exceeds 8,000 bytes or 100 parameters");
+    return server;
+}
+
 void requests_end(void *server, struct MHD_Connection *c, void **request,
                   enum MHD_RequestTerminationCode code)
 {
     struct request *q = *request;
     (void)code;
-    if (q == NULL)
+    if (q == NULL || *request == server)
         return;
     HS_ASSERT(q->state != REQUEST_WAITING);
     ((struct hs_consul *)server)->requests_n--;
@@ -67,7 +79,7 @@ static bool refuse_size(struct refusal *r)
 
 /* Refuses what the headers already rule out, before any body is read. */
 static bool admit(struct hs_consul *s, struct request *q, const char *path, const char *method,
-                  struct refusal *r)
+                  const char *version, struct refusal *r)
 {
     const char *length =
         MHD_lookup_connection_value(q->connection, MHD_HEADER_KIND, "Content-Length");
@@ -78,7 +90,7 @@ static bool admit(struct hs_consul *s, struct request *q, const char *path, cons
     if (q->is_write && strcmp(method, "PUT") != 0)
         return refuse(r, MHD_HTTP_METHOD_NOT_ALLOWED, "use GET to read, and PUT to write");
     const struct hs_published *view = consul_view(s);
-    bool ok = access_allows(s, q, &view->conf, r) &&
+    bool ok = access_allows(s, q, version, &view->conf, r) &&
               query_is_in_scope(q->connection, hs_conf_datacenter(&view->conf), r);
     hs_published_drop(view);
     q->body_max = length != NULL ? strtoull(length, NULL, 10) : BODY_MAX;
@@ -257,14 +269,15 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
     struct request *q = *request;
     struct refusal r = {0};
     struct query query;
-    (void)version;
+    if (*request == server)
+        return MHD_NO;
     if (q == NULL) {
         if ((*request = q = hs_alloc(sizeof(*q))) == NULL)
             return MHD_NO;
         q->connection = c;
         s->requests_n++;
         clients_set_state(s, c, CLIENT_OPEN);
-        return admit(s, q, path, method, &r) ? MHD_YES : send_refusal(s, q, path, &r);
+        return admit(s, q, path, method, version, &r) ? MHD_YES : send_refusal(s, q, path, &r);
     }
     if (*part_n > 0) {
         size_t n = *part_n;

@@ -50,9 +50,10 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
     s->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
         requests_answer, s, MHD_OPTION_NOTIFY_COMPLETED, requests_end, s,
-        MHD_OPTION_NOTIFY_CONNECTION, clients_notify, s, MHD_OPTION_CONNECTION_LIMIT,
-        (unsigned)connections_max, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_END);
+        MHD_OPTION_URI_LOG_CALLBACK, requests_check_url, s, MHD_OPTION_NOTIFY_CONNECTION,
+        clients_notify, s, MHD_OPTION_CONNECTION_LIMIT, (unsigned)connections_max,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)IDLE_S, MHD_OPTION_END);
     if (s->daemon != NULL && s->lock != NULL && renders_init(s) &&
         watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
         watch(s, EPOLL_CTL_ADD, MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,

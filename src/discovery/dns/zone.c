@@ -155,7 +155,7 @@ static bool find(struct zone_entry *e, const char *name, size_t n)
     if (!strip(name, &n, "node"))
         return exists || find_underscored(e, name, n);
     if (n > 0)
-        e->query.members = hs_catalog_members(e->query.topo, name, n, &e->query.members_n, &exists);
+        e->query.members = hs_catalog_resolve(e->query.topo, name, n, &e->query.members_n, &exists);
     return n == 0 || exists;
 }
 
