@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # test: group=waiting load=35 jobs=quick,asan,tsan-nightly
-"""A burst exceeds a reactor's rings: publishers wait, and every message is answered."""
+"""Bursts and long transactions: publishers wait, and every message is answered."""
 
 import time
 
 import lib
+from lib import resp
 from lib.daemon import Node
 
 CLIENTS, MESSAGES, ROUNDS = 256, 64, 5
@@ -60,6 +61,33 @@ class Burst(lib.Case):
         # that, so check_owner_batch.c proves the ring's limit.
         node = self.burst("--cluster-nodes-max", 16, "--maxclients", 300, wakes_reactor=True)
         self.assertEqual(counter(node, "lost"), 0)
+
+
+class Transactions(lib.Case):
+    def publish(self, node, messages):
+        """The replies to the queued commands, and to EXEC."""
+        with node.client() as client:
+            client.send(b"".join([resp.encode("MULTI"),
+                                  *(resp.encode("PUBLISH", "c", m) for m in messages),
+                                  resp.encode("EXEC")]))
+            replies = [resp.read_plain(client.file) for _ in range(len(messages) + 2)]
+        return replies[1:-1], replies[-1]
+
+    def test_a_long_transaction_arrives_in_order(self):
+        node = self.keep(Node()).start()
+        messages = [str(i).ljust(100) for i in range(20000)]
+        with node.client() as subscriber:
+            subscriber.call("SUBSCRIBE", "c")
+            self.assertEqual(self.publish(node, messages)[1], [1] * len(messages))
+            self.assertEqual([subscriber.read()[2] for _ in messages], messages)
+
+    def test_a_transaction_beyond_the_clients_memory_fails_and_frees_that_memory(self):
+        node = self.keep(Node("--maxmemory-clients", "8mb")).start()
+        for _ in range(2):
+            queued, result = self.publish(node, ["x" * 100000] * 70)
+            self.assertRegex("".join(q for q in queued if q != "QUEUED"), "^OOM.*maxmemory-clients")
+            self.assertIn("EXECABORT", result)
+            self.assertEqual(self.publish(node, ["x" * 100000] * 50)[1], [0] * 50)
 
 
 if __name__ == "__main__":

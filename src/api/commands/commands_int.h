@@ -31,10 +31,8 @@
 #include <sys/queue.h>
 
 enum {
-    COMMANDS_NAME_MAX = 256,                /* client and library names; longer ones are refused */
-    COMMANDS_QUEUE_MAX = 1024,              /* commands between MULTI and EXEC */
-    COMMANDS_QUEUE_BYTES_MAX = 1024 * 1024, /* and their arguments; past either: aborted */
-    COMMANDS_SUBSCRIPTIONS_MAX = 100000,    /* of one client; one more is refused */
+    COMMANDS_NAME_MAX = 256,             /* client and library names; longer ones are refused */
+    COMMANDS_SUBSCRIPTIONS_MAX = 100000, /* of one client; one more is refused */
 };
 
 /* Flags of commands. */
@@ -146,6 +144,7 @@ struct hs_commands {
     struct reactor *reactors;
     char run_id[HS_ID_LEN + 1];
     _Atomic uint64_t next_client_id;
+    _Atomic uint64_t queue_bytes; /* of all sessions */
     /* Sessions of all reactors, for CLIENT LIST and KILL. The lock is taken when
      * a client comes, goes or is named, never for an ordinary command. */
     struct hs_lock *clients_lock;
@@ -175,7 +174,7 @@ enum reply_mode { REPLY_ON, REPLY_OFF, REPLY_SKIP_NEXT, REPLY_SKIP };
 /* A command between MULTI and EXEC. */
 struct queued {
     struct queued *next;
-    size_t argc;
+    size_t argc, size;
     struct hs_arg argv[]; /* followed by their bytes */
 };
 
@@ -216,7 +215,7 @@ struct session {
     bool executes;            /* the command being carried out is one of EXEC's */
     bool waits_in_exec;       /* the pending request is one of those commands */
     uint32_t queue_n;
-    size_t queue_bytes, executing_bytes; /* the latter counts until the last command has begun */
+    size_t queue_bytes; /* of `queue` or `executing` */
     struct listening listening;
     struct place place;
     struct tracking tracking;
@@ -536,6 +535,7 @@ void commands_put_filtered(struct call *c, const struct hs_arg *by, const struct
 /* True if the call was queued (or refused) because MULTI is open. */
 bool commands_multi_queue(struct call *c);
 void commands_multi_free(struct session *s);
+void commands_queued_free(struct session *s, struct queued *q);
 
 /* ---- table_plugins.c; `cmd` has the flag PLUGIN ---- */
 void commands_plugin_add(const struct hs_subcommand *sub);

@@ -280,11 +280,13 @@ bool commands_may_stay(const struct session *s, const struct hs_conf *conf)
 /* Commands of stock servers that are not here, and categories of Redis 8's modules: rules about
  * them have no effect. */
 static const char *const elsewhere[] = {
+    "backup",
     "bgrewriteaof",
     "bgsave",
     "client|import-source",
     "command|getkeysandflags",
     "commandlog",
+    "hotkeys",
     "lolwut",
     "monitor",
     "pfdebug",

@@ -98,7 +98,7 @@ struct commands_request *commands_batch_open(struct call *c, size_t first,
                                                           const struct hs_arg *argv, size_t argc))
 {
     /* ASKING applies to one command only. */
-    size_t queued = c->s->executing != NULL ? c->s->executing_bytes : 0;
+    size_t queued = c->s->queue_bytes;
     size_t rest =
         c->asking || first >= BATCH_BYTES_MAX ? 0 : queued + c->s->parser.len - c->s->parser.cmd;
     size_t max = least(rest == 0 ? 1 : BATCH_MIN + rest / (COMMAND_MIN + first), BATCH_MAX);
@@ -162,7 +162,7 @@ static bool join_queued(struct session *s)
     if (!joins(s, q->argv, q->argc))
         return false;
     s->executing = q->next;
-    hs_free(q);
+    commands_queued_free(s, q);
     return true;
 }
 

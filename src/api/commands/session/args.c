@@ -68,21 +68,23 @@ bool commands_arg_equal_secret(const struct hs_arg *a, const char *secret)
     return different == 0;
 }
 
-static int fold(char c, bool any_case)
+static char fold(char c, bool any_case)
 {
-    return any_case ? tolower((unsigned char)c) : (unsigned char)c;
+    return any_case ? (char)tolower((unsigned char)c) : c;
 }
 
-static bool is_between(int c, int a, int b)
+/* Redis compares plain chars, so on x86 a high byte comes before ASCII. It orders the ends before
+ * it folds their case. */
+static bool is_between(char c, char a, char b, bool any_case)
 {
-    return a <= b ? c >= a && c <= b : c >= b && c <= a;
+    char low = a <= b ? a : b, high = a <= b ? b : a;
+    return fold(c, any_case) >= fold(low, any_case) && fold(c, any_case) <= fold(high, any_case);
 }
 
-/* One [...] class at *p, which is left after it. */
+/* One [...] class at *p, which is left after it. As in Redis, an escaped letter keeps its case. */
 static bool class_has(const char **p, const char *end, char c, bool any_case)
 {
     const char *at = *p;
-    int want = fold(c, any_case);
     bool negated = at < end && *at == '^';
     bool found = false;
     if (negated)
@@ -90,12 +92,12 @@ static bool class_has(const char **p, const char *end, char c, bool any_case)
     for (; at < end && *at != ']'; at++) {
         if (*at == '\\' && at + 1 < end) {
             at++;
-            found = found || fold(*at, any_case) == want;
+            found = found || *at == c;
         } else if (at + 2 < end && at[1] == '-') {
-            found = found || is_between(want, fold(at[0], any_case), fold(at[2], any_case));
+            found = found || is_between(c, at[0], at[2], any_case);
             at += 2;
         } else {
-            found = found || fold(*at, any_case) == want;
+            found = found || fold(*at, any_case) == fold(c, any_case);
         }
     }
     *p = at < end ? at + 1 : at;
@@ -121,7 +123,7 @@ static bool element_matches(const char **p, const char *end, char c, bool any_ca
 }
 
 /* Only the last '*' is ever gone back to, so the cost is bounded by the product
- * of the lengths, whatever the pattern. */
+ * of the lengths, whatever the pattern. As in Redis, '*' does not match the empty text. */
 bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case)
 {
     const char *text = subject->p;
@@ -143,7 +145,7 @@ bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, b
             return false;
         }
     }
-    while (p < end && *p == '*')
+    while (subject->n > 0 && p < end && *p == '*')
         p++;
     return p == end;
 }

@@ -175,8 +175,7 @@ size_t commands_session_bytes(void *session, size_t *missing_n)
     size_t end = p->bulk_len < 0 ? 0 : p->off + (size_t)p->bulk_len;
     *missing_n = end > p->len ? end - p->len : 0;
     return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
-           s->queue_bytes + (s->executing != NULL ? s->executing_bytes : 0) +
-           s->tracking.prefixes.max + commands_listing_bytes(s);
+           s->queue_bytes + s->tracking.prefixes.max + commands_listing_bytes(s);
 }
 
 size_t commands_request_bytes(void *request)
@@ -240,7 +239,7 @@ static void run_queued(struct session *s, const struct hs_published *view)
     commands_dispatch(s, view, q->argv, q->argc);
     s->executes = false;
     s->waits_in_exec = s->request != NULL;
-    hs_free(q);
+    commands_queued_free(s, q);
 }
 
 /* Behind a command, and behind the last one of an EXEC. */

@@ -1,48 +1,73 @@
 /* multi.c - MULTI and EXEC, as far as a server without keys has use for them.
  *
  * Commands on keys fail at once and so spoil the transaction; the rest is
- * queued, bounded, and run by EXEC: one after the other, each after the owner's
+ * queued, and run by EXEC: one after the other, each after the owner's
  * answer to the one before. Nothing of the same client comes between them, but
  * what others ask the owner may. */
 #include "commands_int.h"
 
 #include <stdlib.h>
 
-static void free_all(struct queued *q)
+/* A short transaction never fails for the long ones of other clients. The reactor bounds its kind,
+ * like any other input. */
+enum { SHORT_BYTES_MAX = 1024 * 1024 };
+
+void commands_queued_free(struct session *s, struct queued *q)
 {
-    while (q != NULL) {
-        struct queued *next = q->next;
-        hs_free(q);
-        q = next;
+    s->queue_bytes -= q->size;
+    atomic_fetch_sub_explicit(&s->admin->queue_bytes, q->size, memory_order_relaxed);
+    hs_free_plain(q);
+}
+
+static void free_commands(struct session *s)
+{
+    for (struct queued *next, *q = s->queue != NULL ? s->queue : s->executing; q != NULL;
+         q = next) {
+        next = q->next;
+        commands_queued_free(s, q);
     }
+    s->queue = s->executing = NULL;
+    s->queue_end = &s->queue;
+    s->queue_n = 0;
 }
 
 void commands_multi_free(struct session *s)
 {
-    free_all(s->queue);
-    free_all(s->executing);
-    s->queue = s->executing = NULL;
-    s->queue_end = &s->queue;
-    s->queue_n = 0;
-    s->queue_bytes = 0;
+    free_commands(s);
     s->multi = s->multi_failed = false;
     s->in_multi = false;
 }
 
-static struct queued *copy(const struct call *c, size_t bytes)
+/* Waiting would not help, because only EXEC frees a transaction. All transactions together
+ * therefore get the part of maxmemory-clients that input may take. */
+static bool has_room(const struct call *c, size_t size)
 {
-    struct queued *q = hs_alloc(sizeof(*q) + c->argc * sizeof(struct hs_arg) + bytes);
+    uint64_t max = (uint64_t)c->view->conf.maxmemory_clients / 4 * 3;
+    return max == 0 || c->s->queue_bytes + size <= SHORT_BYTES_MAX ||
+           atomic_load_explicit(&c->s->admin->queue_bytes, memory_order_relaxed) + size <= max;
+}
+
+static bool enqueue(const struct call *c)
+{
+    struct session *s = c->s;
+    size_t size = sizeof(struct queued) + c->argc * sizeof(struct hs_arg);
+    for (size_t i = 0; i < c->argc; i++)
+        size += c->argv[i].n;
+    struct queued *q = has_room(c, size) ? hs_alloc_plain(size) : NULL;
     if (q == NULL)
-        return NULL;
+        return false;
+    *q = (struct queued){.argc = c->argc, .size = size};
     char *to = (char *)(q->argv + c->argc);
-    q->next = NULL;
-    q->argc = c->argc;
     for (size_t i = 0; i < c->argc; i++) {
         q->argv[i] = (struct hs_arg){.p = to, .n = c->argv[i].n};
-        memcpy(to, c->argv[i].p, c->argv[i].n);
-        to += c->argv[i].n;
+        to = mempcpy(to, c->argv[i].p, c->argv[i].n);
     }
-    return q;
+    *s->queue_end = q;
+    s->queue_end = &q->next;
+    s->queue_n++;
+    s->queue_bytes += size;
+    atomic_fetch_add_explicit(&s->admin->queue_bytes, size, memory_order_relaxed);
+    return true;
 }
 
 bool commands_multi_queue(struct call *c)
@@ -52,26 +77,14 @@ bool commands_multi_queue(struct call *c)
         return false;
     if (c->cmd->run == commands_keys_run)
         return false; /* its error is its answer, and spoils the transaction */
-    if ((c->cmd->flags & NOMULTI) != 0) {
+    if ((c->cmd->flags & NOMULTI) != 0)
         commands_error(s, "ERR Command not allowed inside a transaction");
-        return true;
-    }
-    size_t bytes = 0;
-    for (size_t i = 0; i < c->argc; i++)
-        bytes += c->argv[i].n;
-    size_t total = s->queue_bytes + bytes + c->argc * sizeof(struct hs_arg);
-    struct queued *q = NULL;
-    if (s->queue_n < COMMANDS_QUEUE_MAX && total <= COMMANDS_QUEUE_BYTES_MAX)
-        q = copy(c, bytes);
-    if (q == NULL) {
-        commands_error(s, "ERR the transaction exceeds the size limit");
-        return true;
-    }
-    *s->queue_end = q;
-    s->queue_end = &q->next;
-    s->queue_n++;
-    s->queue_bytes = total;
-    hs_resp_simple(c->out, "QUEUED");
+    else if (s->multi_failed || enqueue(c))
+        hs_resp_simple(c->out, "QUEUED");
+    else
+        commands_error(s, "OOM the open transactions exceed three quarters of 'maxmemory-clients'");
+    if (s->multi_failed) /* EXEC will run nothing */
+        free_commands(s);
     return true;
 }
 
@@ -104,7 +117,6 @@ void commands_cmd_exec(struct call *c)
     struct queued *q = s->queue;
     hs_resp_array(c->out, s->queue_n);
     s->queue = NULL;
-    s->executing_bytes = s->queue_bytes;
     commands_multi_free(s);
     s->executing = q;
 }

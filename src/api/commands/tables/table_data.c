@@ -7,6 +7,7 @@
 #include "commands_int.h"
 
 #define ANSWER "answered with a redirection, no data is kept here"
+#define NO_FIELDSETS "refused, no fieldset is kept here"
 
 #define K(name, arity, flags, first, last, step, numkeys, group, since) \
     { \
@@ -23,6 +24,15 @@
     { \
         name, arity, flags, 2, 2, 1, 0, group, since, usage ": " ANSWER, commands_keys_run, NULL \
     }
+
+static const struct commands_cmd himport_subs[] = {
+    CMD("discard", 3, 0, "hash", "8.10.0", "<fieldset>: " NO_FIELDSETS, commands_keys_run),
+    CMD("discardall", 2, 0, "hash", "8.10.0", ": " NO_FIELDSETS, commands_keys_run),
+    CMD("prepare", -4, 0, "hash", "8.10.0", "<fieldset> <field> ...: " NO_FIELDSETS,
+        commands_keys_run),
+    KEY("set", -5, WRITE | OOM, "hash", "8.10.0", "<key> <fieldset> <value> ..."),
+    {0},
+};
 
 static const struct commands_cmd memory_subs[] = {
     CMD("doctor", 2, 0, "server", "4.0.0", ": says that there is no data to look after",
@@ -90,6 +100,7 @@ const struct commands_cmd commands_table_data[] = {
     K("bitop", -4, WRITE | OOM, 2, -1, 1, 0, "bitmap", "2.6.0"),
     K("bitpos", -3, READ, 1, 1, 1, 0, "bitmap", "2.8.7"),
     K("blmove", 6, WRITE | OOM | BLOCK | NOSCRIPT, 1, 2, 1, 0, "list", "6.2.0"),
+    K("blmovem", -6, WRITE | OOM | BLOCK, 1, 2, 1, 0, "list", "8.10.0"),
     K("blmpop", -5, WRITE | BLOCK | MOVABLE, 0, 0, 0, 2, "list", "7.0.0"),
     K("blpop", -3, WRITE | BLOCK | NOSCRIPT, 1, -2, 1, 0, "list", "2.0.0"),
     K("brpop", -3, WRITE | BLOCK | NOSCRIPT, 1, -2, 1, 0, "list", "2.0.0"),
@@ -141,6 +152,7 @@ const struct commands_cmd commands_table_data[] = {
     K("hgetall", 2, READ, 1, 1, 1, 0, "hash", "2.0.0"),
     K("hgetdel", -5, WRITE | FAST, 1, 1, 1, 0, "hash", "8.0.0"),
     K("hgetex", -5, WRITE | FAST, 1, 1, 1, 0, "hash", "8.0.0"),
+    KEYS("himport", "hash", "8.10.0", himport_subs),
     K("hincrby", 4, WRITE | OOM | FAST, 1, 1, 1, 0, "hash", "2.0.0"),
     K("hincrbyfloat", 4, WRITE | OOM | FAST, 1, 1, 1, 0, "hash", "2.6.0"),
     K("hkeys", 2, READ, 1, 1, 1, 0, "hash", "2.0.0"),
@@ -169,6 +181,7 @@ const struct commands_cmd commands_table_data[] = {
     K("linsert", 5, WRITE | OOM, 1, 1, 1, 0, "list", "2.2.0"),
     K("llen", 2, READ | FAST, 1, 1, 1, 0, "list", "1.0.0"),
     K("lmove", 5, WRITE | OOM, 1, 2, 1, 0, "list", "6.2.0"),
+    K("lmovem", -5, WRITE | OOM, 1, 2, 1, 0, "list", "8.10.0"),
     K("lmpop", -4, WRITE | MOVABLE, 0, 0, 0, 1, "list", "7.0.0"),
     K("lpop", -2, WRITE | FAST, 1, 1, 1, 0, "list", "1.0.0"),
     K("lpos", -3, READ, 1, 1, 1, 0, "list", "6.0.6"),
@@ -205,6 +218,7 @@ const struct commands_cmd commands_table_data[] = {
     K("sadd", -3, WRITE | OOM | FAST, 1, 1, 1, 0, "set", "1.0.0"),
     K("scard", 2, READ | FAST, 1, 1, 1, 0, "set", "1.0.0"),
     K("sdiff", -2, READ, 1, -1, 1, 0, "set", "1.0.0"),
+    K("sdiffcard", -3, READ | MOVABLE, 0, 0, 0, 1, "set", "8.10.0"),
     K("sdiffstore", -3, WRITE | OOM, 1, -1, 1, 0, "set", "1.0.0"),
     K("set", -3, WRITE | OOM, 1, 1, 1, 0, "string", "1.0.0"),
     K("setbit", 4, WRITE | OOM, 1, 1, 1, 0, "bitmap", "2.2.0"),
@@ -227,6 +241,7 @@ const struct commands_cmd commands_table_data[] = {
     K("strlen", 2, READ | FAST, 1, 1, 1, 0, "string", "2.2.0"),
     K("substr", 4, READ, 1, 1, 1, 0, "string", "1.0.0"),
     K("sunion", -2, READ, 1, -1, 1, 0, "set", "1.0.0"),
+    K("sunioncard", -3, READ | MOVABLE, 0, 0, 0, 1, "set", "8.10.0"),
     K("sunionstore", -3, WRITE | OOM, 1, -1, 1, 0, "set", "1.0.0"),
     K("touch", -2, READ | FAST, 1, -1, 1, 0, "generic", "3.2.1"),
     K("ttl", 2, READ | FAST, 1, 1, 1, 0, "generic", "1.0.0"),

@@ -4,6 +4,8 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
+#include <limits.h>
+
 #include "hearsay/failover.h"
 
 static void reopen(void)
@@ -467,13 +469,17 @@ START_TEST(bad_bytes_end_the_session)
 }
 END_TEST
 
-START_TEST(patterns_match_as_shells_do)
+START_TEST(patterns_match_as_on_the_servers)
 {
     static const struct {
         const char *pattern, *text;
         bool match;
     } globs[] = {
-        {"*", "", true},
+        {"*", "", false},
+        {"a*", "a", true},
+        {"[\\a]", "A", false},
+        {"[a-\xc3]", "z", CHAR_MIN == 0}, /* as the platform's servers compare */
+        {"[a-\xc3]", "0", CHAR_MIN < 0},
         {"a*c", "abbc", true},
         {"a*c", "abb", false},
         {"a?c", "aBc", true},
@@ -521,7 +527,7 @@ int main(void)
         shutdown_and_sleep_go_to_the_owner,
         command_covers_the_table,
         bad_bytes_end_the_session,
-        patterns_match_as_shells_do,
+        patterns_match_as_on_the_servers,
     };
     Suite *s = fake_suite("admin_basics", tests, sizeof(tests) / sizeof(tests[0]));
     TCase *t = tcase_create("plain");
