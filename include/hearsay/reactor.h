@@ -265,7 +265,7 @@ struct hs_net_tune {
     struct hs_net_limit push;                         /* output limit for pushes */
 };
 
-/* When a link to another zone changes to BBR. */
+/* When a link to another zone uses BBR. HS_BBR_NEVER also resets no lossy link. */
 enum hs_net_bbr { HS_BBR_AFTER_LOSS, HS_BBR_AT_ONCE, HS_BBR_NEVER };
 
 struct hs_net_conf {

@@ -65,6 +65,11 @@ class Links(FleetCase):
             except OSError:
                 self.skipTest("the kernel refuses BBR")
 
+    def spoil_connections(self, node, far):
+        """Later connections lose nothing."""
+        for own, peer in re.findall(r"\.1\]?:(\d+) +\S+\.2\]?:(\d+)", connections(node, far)):
+            drop(far.place, f"tcp sport {own} tcp dport {peer} numgen inc mod 25 == 0")
+
     def stream(self, node):
         """A function that publishes 400 kB/s while it is called."""
         return lib.every(0.05, lambda: node.call("PUBLISH", "c", "x" * 20000))
@@ -76,7 +81,7 @@ class Links(FleetCase):
         self.wait(lambda: algorithms(node, near) == {"cubic"})
         self.assertNotIn(REMEDY, node.read_log())
 
-    def test_a_link_keeps_the_hosts_algorithm_until_it_loses_packets(self):
+    def test_a_link_uses_bbr_only_while_it_loses_packets(self):
         self.need_bbr()
         node, far = self.fleet(LossySwitch(0.04, 0, 0), "ab")
         publish = self.stream(node)
@@ -85,15 +90,18 @@ class Links(FleetCase):
         self.assertEqual(algorithms(node, far), {"cubic"})
         drop(far.place, "ip protocol tcp numgen inc mod 50 == 0")
         self.wait(lambda: publish() or "bbr" in algorithms(node, far))
+        far.place.run("nft", "delete", "table", "ip", "loss")
+        self.wait(lambda: publish() or algorithms(node, far) == {"cubic"})
 
-    def test_the_directive_keeps_the_hosts_algorithm_on_a_lossy_link(self):
-        node, far = self.fleet(LossySwitch(0.04, 0, 0), "ab", "--zone-link-bbr", "no")
-        drop(far.place, "ip protocol tcp numgen inc mod 50 == 0")
+    def test_the_directive_leaves_a_lossy_link_alone(self):
+        node, far = self.fleet(LossySwitch(0.03, 0, 0), "ab", "--zone-link-bbr", "no")
+        self.spoil_connections(node, far)
         publish = self.stream(node)
-        for _ in lib.during(3):
+        for _ in lib.during(9):  # two periods of the comparison
             publish()
         self.assertEqual(algorithms(node, far), {"cubic"})
         self.assertEqual(counter(node, "net_links_without_bbr"), 0)
+        self.assertEqual(counter(node, "net_links_lossy"), 0)
 
     def test_without_bbr_a_lossy_connection_is_replaced_and_no_message_is_lost(self):
         node, far = self.fleet(LossySwitch(0.03, 0, 0), "ab", preexec_fn=refuse_bbr)
@@ -105,8 +113,7 @@ class Links(FleetCase):
 
         with far.client() as subscriber:
             subscriber.call("SUBSCRIBE", "c")
-            for own, peer in re.findall(r"\.1\]?:(\d+) +\S+\.2\]?:(\d+)", connections(node, far)):
-                drop(far.place, f"tcp sport {own} tcp dport {peer} numgen inc mod 25 == 0")
+            self.spoil_connections(node, far)
             publish_steadily = lib.every(0.05, publish)
             self.wait(lambda: publish_steadily() or counter(node, "net_links_lossy") > 0)
             for message in sent:

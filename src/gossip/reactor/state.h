@@ -240,7 +240,7 @@ struct conn {
     bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (backpressure.c) */
     bool stuck_send : 1; /* backpressure.c: the send was stalled at the last check */
     bool catches_up : 1; /* backpressure.c: the queued pub/sub began with old runs */
-    bool has_tried_bbr : 1, has_bbr : 1;
+    bool has_bbr : 1, lacks_bbr : 1; /* the latter: the kernel has refused the last attempt */
     bool has_sole_copies : 1; /* zone_links.c: a reset could lose pub/sub that has no repair */
     unsigned checked_s : 4;   /* zone_links.c: low bits of the time of the last check */
     uint32_t listed;          /* list membership: one bit per enum link_kind */
@@ -248,6 +248,7 @@ struct conn {
     int err;                  /* of a link: the errno passed to conn_close() */
     uint32_t dial;
     uint8_t outcome; /* of a link that was never announced: enum hs_dial_outcome */
+    uint8_t clean_s; /* zone_links.c: the time without loss before checked_s, up to a limit */
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
     uint16_t lost_n;    /* zone_links.c: low bits of the lost segments at checked_s */
     uint32_t input_off; /* bytes consumed from the first queued buffer */

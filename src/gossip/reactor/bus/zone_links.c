@@ -1,9 +1,10 @@
 /* zone_links.c - keeps packet loss on one link between zones from slowing all publishers.
  *
  * BBR does not take random loss for congestion, but regularly stalls a stream to measure the round
- * trip. A link therefore changes to BBR only once loss holds its data back. While runs cross, the
- * reactor also compares the links' retransmissions, and resets a link on a lossy path
- * (flow_loss.h). The core then dials again, and repairs the lost runs.
+ * trip. A link therefore changes to BBR when loss holds its data back, and returns to the host's
+ * algorithm when the loss ends. While runs cross, the reactor also compares the links'
+ * retransmissions, and resets a link on a lossy path (flow_loss.h). The core then dials again, and
+ * repairs the lost runs.
  */
 #include "bus/bus.h"
 
@@ -12,11 +13,18 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
+/* Well below the 10 s between BBR's stalls. A link that loses less often is fast without BBR. */
+enum { CLEAN_S = 3, SECONDS_MASK = 0xf };
+
 static void use_bbr(struct hs_reactor *r, struct conn *c)
 {
-    c->has_tried_bbr = true;
+    char *own = r->zone_links.host_algorithm;
+    bool was_refused = c->lacks_bbr;
+
+    getsockopt(c->fd, IPPROTO_TCP, TCP_CONGESTION, own, &(socklen_t){ALGORITHM_LEN});
     c->has_bbr = setsockopt(c->fd, IPPROTO_TCP, TCP_CONGESTION, "bbr", sizeof("bbr")) == 0;
-    if (c->has_bbr)
+    c->lacks_bbr = !c->has_bbr;
+    if (c->has_bbr || was_refused)
         return;
     int err = errno;
 
@@ -29,27 +37,27 @@ static void use_bbr(struct hs_reactor *r, struct conn *c)
                err == ENOENT ? "its module is not loaded" : strerror(err));
 }
 
-/* Whether the link has lost packets since the last check, and data waits in its socket. Checks at
- * most once per second. */
-static bool is_held_back_by_loss(const struct hs_reactor *r, struct conn *c)
+/* Checks at most once per second. */
+static void choose_algorithm(struct hs_reactor *r, struct conn *c)
 {
-    unsigned now_s = (unsigned)(r->now_ms / 1000) & 0xf;
+    unsigned now_s = (unsigned)(r->now_ms / 1000) & SECONDS_MASK;
+    unsigned passed_s = (now_s - c->checked_s) & SECONDS_MASK;
+    const char *own = r->zone_links.host_algorithm;
     uint16_t lost_before = c->lost_n;
 
-    if (now_s == c->checked_s)
-        return false;
+    if (passed_s == 0)
+        return;
     struct hs_tcp_sample tcp = hs_tcp_sample_of(c->fd);
 
-    c->checked_s = now_s & 0xf;
+    c->checked_s = now_s & SECONDS_MASK;
     c->lost_n = (uint16_t)(tcp.repeats_n - tcp.needless_n);
-    return (int16_t)(c->lost_n - lost_before) > 0 && tcp.unsent_bytes > 0;
-}
+    bool has_lost = (int16_t)(c->lost_n - lost_before) > 0;
 
-static bool wants_bbr(const struct hs_reactor *r, struct conn *c, const struct hs_out_send *out)
-{
-    if (r->net->conf.bbr == HS_BBR_AFTER_LOSS)
-        return !out->control && is_held_back_by_loss(r, c);
-    return r->net->conf.bbr == HS_BBR_AT_ONCE;
+    c->clean_s = has_lost ? 0 : (uint8_t)hs_min(c->clean_s + passed_s, CLEAN_S);
+    if (!c->has_bbr && has_lost && tcp.unsent_bytes > 0)
+        use_bbr(r, c);
+    else if (c->has_bbr && c->clean_s == CLEAN_S)
+        c->has_bbr = setsockopt(c->fd, IPPROTO_TCP, TCP_CONGESTION, own, ALGORITHM_LEN) != 0;
 }
 
 /* Includes the link in this period's comparison, if there is room. */
@@ -71,8 +79,12 @@ void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out_se
     struct zone_links *z = &r->zone_links;
     bool is_run = !out->control && out->messages == 0;
 
-    if (!c->has_tried_bbr && wants_bbr(r, c, out))
+    if (r->net->conf.bbr == HS_BBR_NEVER)
+        return;
+    if (r->net->conf.bbr == HS_BBR_AT_ONCE && !c->has_bbr && !c->lacks_bbr)
         use_bbr(r, c);
+    if (r->net->conf.bbr == HS_BBR_AFTER_LOSS ? !out->control || c->has_bbr : !c->has_bbr)
+        choose_algorithm(r, c);
     c->has_sole_copies |= !out->control && !is_run;
     if (z->n == 0 && !is_run)
         return;
