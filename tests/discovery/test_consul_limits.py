@@ -10,6 +10,7 @@ import time
 
 import lib
 from lib.consul_case import CONSUL_PORT, ConsulCase
+from lib.daemon import limit_files
 from lib.discovery_case import WEB, answers, host, hosts, metric
 
 QUERIES_MAX, CONNECTIONS_MAX = 4096, 4128
@@ -29,13 +30,13 @@ class Limits(ConsulCase):
         self.api = self.server.api
         self.ready(self.server)
 
-    def client(self, request):
+    def client(self, request, member=1):
         """The kernel buffers little for this client, so a reply that it leaves unread stalls."""
         client = self.enterContext(socket.socket())
         client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
         client.settimeout(60)
-        client.connect((host(1), CONSUL_PORT))
+        client.connect((host(member), CONSUL_PORT))
         client.sendall(request)
         return client
 
@@ -154,6 +155,34 @@ class Limits(ConsulCase):
         self.api.register(Name="late")
         self.assertIn(b"200 OK", waiter.recv(999))
         self.assertEqual([metric(peer, "hearsay_core_pfail_total") for peer in peers], [0, 0])
+
+    def test_every_size_of_request_gets_a_status_or_a_close(self):
+        def status(tags_n=1, tag="t", headers=""):
+            query = "&".join([f"tag={tag}"] * tags_n)
+            request = f"GET /v1/health/service/web?{query} HTTP/1.1\r\n{headers}\r\n"
+            with socket.create_connection((host(1), CONSUL_PORT), STEP_MAX_S) as client:
+                try:
+                    client.sendall(request.encode())
+                    return client.recv(12)[9:].decode()
+                except ConnectionError:
+                    return ""
+        self.assertEqual([status(n) for n in (100, 101, 1000)], ["200", "414", "414"])
+        self.assertEqual(status(100, "t" * 74), "200")
+        for n in range(0, 20000, 97):
+            for request in ((1, "t" * n), (100, "t" * (n // 100)), (100, "t", f"a: {'b' * n}\r\n"),
+                            (1, "t", "a: b\r\n" * (n // 50)),
+                            (1, "t", f"Cookie: {'a=b; ' * (n // 50)}\r\n")):
+                self.assertIn(status(*request), ("200", "414", "431", ""))
+
+    def test_a_low_limit_of_files_leaves_room_for_queries_and_members(self):
+        node = self.agent(2, "--cluster-nodes-max", 16384, seed=2, preexec_fn=limit_files(4096))
+        self.ready(node)
+        self.api = node.api
+        request = self.blocking_query("web")
+        waiters = [self.client(request, 2) for _ in range(1000)]
+        self.api.register(Name="web")
+        self.assertEqual({waiter.recv(12) for waiter in waiters}, {b"HTTP/1.1 200"})
+        self.assertNotIn("dropped a client", node.read_log())
 
 
 if __name__ == "__main__":

@@ -146,7 +146,7 @@ class Member(Node):
 
 
 class DiscoveryCase(FleetCase):
-    def member(self, i, *args, seed=1, file=(), cluster="--fleet"):
+    def member(self, i, *args, seed=1, file=(), cluster="--fleet", **popen):
         # Only a fleet's outgoing connections follow `bind`.
         source = [] if cluster == "--fleet" else ["--bind-source-addr", host(i)]
         return self.node(cluster, "prod", "--name", f"m{i}", *source,
@@ -154,7 +154,7 @@ class DiscoveryCase(FleetCase):
                          "--metrics-port", HTTP_PORT, "--metrics-bind", host(i),
                          "--service-check-interval", "200ms",
                          *(["--join", f"{host(seed)}:{PORT}"] if i != seed else []), *args,
-                         address=host(i), port=PORT, program=(HEARSAYD, *file)).start()
+                         address=host(i), port=PORT, program=(HEARSAYD, *file), **popen).start()
 
     def web(self, i, tls=None):
         server = Web(host(i), tls)

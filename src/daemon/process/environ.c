@@ -126,7 +126,8 @@ uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes)
            daemon_plugins_needs(d).optional_fds;
 }
 
-/* The bus and the client port keep what they need. */
+/* The bus and the client port keep what they need. A fleet member has few links, whatever its worst
+ * case is, so they keep at most half of what the clients leave. */
 void daemon_count_optional_fds(struct daemon *d)
 {
     struct rlimit limit = {0};
@@ -134,6 +135,9 @@ void daemon_count_optional_fds(struct daemon *d)
     getrlimit(RLIMIT_NOFILE, &limit);
     d->server.fds_max = limit.rlim_cur;
     d->server.optional_fds = limit.rlim_cur > taken ? limit.rlim_cur - taken : 0;
+    uint64_t unlinked = fds_for(d, 1, d->conf.maxclients);
+    if (hs_conf_is_fleet(&d->conf) && limit.rlim_cur > unlinked + 2 * d->server.optional_fds)
+        d->server.optional_fds = (limit.rlim_cur - unlinked) / 2;
 }
 
 /* The soft limit after asking for need. Only a privileged process may raise the
@@ -180,6 +184,37 @@ static bool share_limit(struct daemon *d, uint64_t limit)
     return true;
 }
 
+/* As in the stock server, clients give way, because they can come again. */
+static int lower_clients(struct daemon *d, uint64_t clients, uint64_t limit)
+{
+    struct hs_conf *c = &d->conf;
+    if (clients >= c->maxclients)
+        return DAEMON_OK;
+    hs_log(HS_LOG_WARNING,
+           "maxclients lowered from %" PRIu32 " to %" PRIu64 ": the limit of open files is %" PRIu64
+           ", and %" PRIu64 " are needed. Raise 'ulimit -n'.",
+           c->maxclients, clients, limit, fds_for(d, c->nodes_max, c->maxclients));
+    c->maxclients_asked = c->maxclients;
+    c->maxclients = (uint32_t)clients;
+    return DAEMON_OK;
+}
+
+/* A fleet member lists members without linking to them, so its table keeps its size. The clients
+ * get at least as much as the links, and as the plug-ins' optional connections. */
+static int share_in_fleet(struct daemon *d, uint64_t limit)
+{
+    enum { SHARES = 3 };
+    uint64_t own = fds_for(d, 1, 0), with_links = fds_for(d, d->conf.nodes_max, 0);
+    uint64_t least = own + (uint64_t)SHARES * CLIENTS_MIN;
+    if (limit < least)
+        return daemon_fail(d, DAEMON_REFUSED,
+                           "This member needs at least %" PRIu64 " open files, and the limit is "
+                           "%" PRIu64 ". Raise 'ulimit -n' (systemd: LimitNOFILE).",
+                           least, limit);
+    uint64_t share = (limit - own) / SHARES;
+    return lower_clients(d, limit > with_links + share ? limit - with_links : share, limit);
+}
+
 int daemon_raise_fd_limit(struct daemon *d)
 {
     struct hs_conf *c = &d->conf;
@@ -189,6 +224,8 @@ int daemon_raise_fd_limit(struct daemon *d)
         limit = raise_limit(need);
     if (limit >= need)
         return DAEMON_OK;
+    if (hs_conf_is_fleet(c))
+        return share_in_fleet(d, limit);
     if (!hs_conf_was_set(&d->loaded, "cluster-nodes-max") &&
         limit >= 2 * fds_for(d, NODES_MIN, CLIENTS_MIN) && share_limit(d, limit))
         return DAEMON_OK;
@@ -199,16 +236,7 @@ int daemon_raise_fd_limit(struct daemon *d)
                            ". Raise 'ulimit -n' (systemd: LimitNOFILE), or lower "
                            "cluster-nodes-max.",
                            c->nodes_max, fds_for(d, c->nodes_max, CLIENTS_MIN), limit);
-    /* The size of the cluster was asked for, so clients give way, as in the
-     * stock server: they can come again. */
-    uint32_t clients = (uint32_t)(limit - fds_for(d, c->nodes_max, 0));
-    hs_log(HS_LOG_WARNING,
-           "maxclients lowered from %" PRIu32 " to %" PRIu32 ": the limit of open files is %" PRIu64
-           ", and %" PRIu64 " are needed. Raise 'ulimit -n'.",
-           c->maxclients, clients, limit, need);
-    c->maxclients_asked = c->maxclients;
-    c->maxclients = clients;
-    return DAEMON_OK;
+    return lower_clients(d, limit - fds_for(d, c->nodes_max, 0), limit);
 }
 
 void daemon_write_pidfile(struct daemon *d)
