@@ -59,6 +59,7 @@ struct hs_troubles {
     struct hs_node_id lagging;
     int64_t denied_ms; /* monotonic; when bus-allow last refused a connection, or 0 */
     char denied_ip[HS_IP_LEN];
+    int64_t limited_ms; /* the same for cluster-links-per-address */
 };
 
 /* A snapshot is replaced as a whole, and is immutable while a reader holds it. */

@@ -354,6 +354,9 @@ struct hs_reactor_load {
 /* Any thread. Returns the number of reactors. */
 uint32_t hs_net_loads(const struct hs_net *n, struct hs_reactor_load loads[HS_REACTORS_MAX]);
 
+/* When cluster-links-per-address last refused a connection: monotonic, or 0. For any thread. */
+int64_t hs_net_links_limited_ms(const struct hs_net *n);
+
 /* Counters of all reactors, summed with relaxed loads; names are static. */
 uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint64_t *values,
                          uint32_t max);

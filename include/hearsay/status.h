@@ -21,6 +21,8 @@ struct hs_status_conf {
     struct hs_tls *tls;
     struct hs_events *events;
     const struct hs_links *links;
+    char (*bound_ips)[HS_IP_LEN]; /* where the bus listens; constant before the first report */
+    const uint32_t *bound_n;
 };
 
 /* Returns NULL if out of memory. */
@@ -54,7 +56,7 @@ void hs_status_set_reload(struct hs_status *s, const struct hs_status_reload *ou
 /* This node's facts at one moment, and the health report that follows from them. */
 struct hs_status_report {
     struct hs_status_reported reported;
-    char file_loss[HS_FILE_LOSS_LEN];
+    char file_loss[HS_FILE_LOSS_LEN], inbound_remedy[HS_HEALTH_REMEDY_LEN];
     const struct hs_published *own;
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
     struct hs_health_facts facts;

@@ -156,8 +156,12 @@ static int build_net(struct daemon *d)
     };
     hs_owner_net_tune(c, &conf.tune);
 
-    d->status = hs_status_create(&(struct hs_status_conf){
-        .monitored = d->monitored, .tls = d->tls, .events = d->watch, .links = d->links});
+    d->status = hs_status_create(&(struct hs_status_conf){.monitored = d->monitored,
+                                                          .tls = d->tls,
+                                                          .events = d->watch,
+                                                          .links = d->links,
+                                                          .bound_ips = d->bound_ips,
+                                                          .bound_n = &d->bound_n});
     if (d->status == NULL)
         return no_memory(d, "the health report");
     struct hs_commands_conf admin = {

@@ -172,5 +172,24 @@ class Conditions(Hosts):
         self.assertNotIn("+one-way", node.read_log())
 
 
+class KnownCauses(Hosts):
+    """Each fault stops inbound connections, as a firewall would."""
+    ipv6 = True
+
+    def test_the_remedy_names_the_directive_and_not_the_firewall(self):
+        self.fleet("aa")
+        hosts = [self.switch.host() for _ in range(2)]
+        ip("address add fd00::104/64 dev eth0 nodad", inside=hosts[1].inside)
+        causes = {
+            "announces fd00::3, but does not listen there": ("--bind", "0.0.0.0"),
+            "announces fd00::104, but does not listen there":
+                ("--bind", "fd00::4 127.0.0.1", "--cluster-announce-ip", "fd00::104")}
+        nodes = [self.start(host, *flags) for host, flags in zip(hosts, causes.values())]
+        for node, cause in zip(nodes, causes):
+            self.wait(lambda n=node: "bus-unreached" in problems(n))
+            self.assertIn(cause, ctl(node, "status").stdout)
+            self.assertNotIn("firewall", ctl(node, "status").stdout)
+
+
 if __name__ == "__main__":
     lib.main(needs_namespace=True)

@@ -90,7 +90,7 @@ static void print_address(const struct cluster *c)
         {"announced", "set by cluster-announce-ip"},
         {"bind", "the specific address in bind"},
         {"route", "this host's source address towards the seeds or members"},
-        {"link", "the address at which a member reached this host"},
+        {"link", "this host's end of a link to another member"},
         {"none", "no usable address is known now"}};
     for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
         if (strcmp(c->ip_source, reasons[i][0]) == 0)

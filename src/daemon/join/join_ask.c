@@ -188,11 +188,13 @@ bool join_ask_bus(const struct join_asker *a, struct seed *s, const char *note)
     hs_remote_close(&r);
     if (err == -ECONNRESET || err == -EPIPE ||
         (err == -EPROTO && a->probe == NULL && a->tls == NULL))
-        snprintf(s->why, sizeof(s->why),
-                 "bus port %u closes the connection. Check that 'tls-cluster' and "
-                 "'cluster-key-file' are the same on both "
-                 "nodes, and that the seed's 'bus-allow' includes this host",
-                 (unsigned)s->cport);
+        snprintf(
+            s->why, sizeof(s->why),
+            "bus port %u closes the connection. Check that 'tls-cluster' and "
+            "'cluster-key-file' are the same on both "
+            "nodes, and that the seed's 'bus-allow' includes this host. The seed's log has the "
+            "cause",
+            (unsigned)s->cport);
     else if (err == -ETIMEDOUT)
         explain_silent_bus(s);
     else if (err != 0)

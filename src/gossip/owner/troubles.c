@@ -99,6 +99,7 @@ void owner_troubles_review(struct hs_owner *o)
     review_broadcasts(o);
     review_port(o);
     show(o, &t->shown.is_unreached, t->port == PORT_UNREACHED);
+    t->shown.limited_ms = hs_net_links_limited_ms(o->net);
     t->sampled_ms = o->now.mono.ms;
 }
 

@@ -411,6 +411,7 @@ struct hs_net {
     bool shares_cores; /* there are more reactors than cores */
     _Atomic uint32_t rings_tried_n;
     atomic_bool uses_epoll, has_advised_bbr;
+    _Atomic int64_t links_limited_ms;
 };
 
 #define NET_TUNE(r, field) atomic_load_explicit(&(r)->net->tune.field, memory_order_relaxed)

@@ -1,6 +1,7 @@
 /* host.c - this process and its disk. */
 #include "health_int.h"
 
+#include <errno.h>
 #include <string.h>
 
 enum {
@@ -8,6 +9,30 @@ enum {
     DISK_HANGS_MS = 30000,
     CERTIFICATE_WARNING_S = 7 * 86400, /* as for the event +certificate-ends */
 };
+
+/* NULL if the error tells no more than the problem's own remedy. */
+static const char *remedy_for_error(int error)
+{
+    switch (error) {
+    case EMFILE:
+        return "Raise 'ulimit -n' (systemd: LimitNOFILE)";
+    case ENFILE:
+        return "Raise the sysctl fs.file-max";
+    case ENOMEM:
+    case ENOBUFS:
+        return "Free memory on this host, or raise this node's memory limit";
+    case EROFS:
+        return "Mount the file system for writing again. dmesg may say why it is read-only";
+    case EIO:
+        return "Check dmesg and the disk";
+    case EPIPE:
+        return "Start the program that reads this node's output, and restart the node";
+    case EFBIG:
+        return "Rotate the file, or raise 'ulimit -f'";
+    default:
+        return NULL;
+    }
+}
 
 static void judge_process(struct assessment *a)
 {
@@ -20,8 +45,9 @@ static void judge_process(struct assessment *a)
                    "a save of %s has been blocked for %" PRId64 " ms", f->save_file,
                    f->save_waits_ms);
     for (uint32_t i = 0; i < f->failures_n; i++)
-        health_add(a, HS_HEALTH_CALL_FAILS, NULL, "this node cannot %s: %s", f->failures[i].task,
-                   strerror(f->failures[i].error));
+        health_add_cause(a, HS_HEALTH_CALL_FAILS, NULL, remedy_for_error(f->failures[i].error),
+                         "this node cannot %s: %s", f->failures[i].task,
+                         strerror(f->failures[i].error));
     if (f->throttling != NULL && f->throttling[0] != '\0')
         health_add(a, HS_HEALTH_CPU_THROTTLED, NULL, "%s", f->throttling);
     if (f->save_error != NULL && f->guards == NULL) /* a guard has its own rule */
@@ -36,9 +62,9 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_FILES_LOST, NULL, "a restart would lose state, because %s",
                    f->file_loss);
     if (f->log_error != 0)
-        health_add(a, HS_HEALTH_LOG_FAILS, NULL,
-                   "this node cannot write its log, and has lost %" PRIu64 " lines: %s",
-                   f->log_lost_n, strerror(f->log_error));
+        health_add_cause(a, HS_HEALTH_LOG_FAILS, NULL, remedy_for_error(f->log_error),
+                         "this node cannot write its log, and has lost %" PRIu64 " lines: %s",
+                         f->log_lost_n, strerror(f->log_error));
 }
 
 static void judge_certificate_start(struct assessment *a)

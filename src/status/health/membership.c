@@ -21,6 +21,7 @@ static const struct hs_topo_node *find_unlisting_member(const struct hs_topo *t)
 
 static void add_join_error(struct assessment *a, const char *error)
 {
+    const char *remedy = a->facts->inbound_remedy != NULL ? a->facts->inbound_remedy : "";
     const struct hs_topo_old_peer *old = &a->facts->old_peer;
     if (old->is_refused) /* the join's own error would blame the seed's table or this node's port */
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Upgrade that node to 1.10.0 first",
@@ -28,18 +29,18 @@ static void add_join_error(struct assessment *a, const char *error)
                          old->port);
     else if (a->topo->is_fleet && a->facts->other_port != 0)
         health_add_cause(
-            a, HS_HEALTH_NOT_JOINED, NULL, "",
+            a, HS_HEALTH_NOT_JOINED, NULL, remedy,
             "this node cannot join: %.330s. A seed without a port means port 6379; write "
             "HOST:%u if the seed uses this node's port",
             error, a->facts->other_port);
     else
-        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "", "this node cannot join: %s", error);
+        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, remedy, "this node cannot join: %s", error);
 }
 
 static void judge_address(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
-    const char *remedy = NULL;
+    const char *remedy = a->facts->inbound_remedy;
     const char *why = "other members have tried to connect there, and no connection has arrived";
     if (t->address_test == HS_TEST_PENDING)
         return;
@@ -139,8 +140,10 @@ void health_judge_membership(struct assessment *a)
     else if (unlisting != NULL && a->facts->guards == NULL && !t->is_fleet)
         health_add_cause(
             a, HS_HEALTH_NOT_JOINED, NULL,
-            "If this node was forgotten, use CLUSTER MEET. If it is a copy of a running "
-            "node, stop it, and delete its nodes.conf. Otherwise open its bus port",
+            a->facts->inbound_remedy != NULL
+                ? a->facts->inbound_remedy
+                : "If this node was forgotten, use CLUSTER MEET. If it is a copy of a running "
+                  "node, stop it, and delete its nodes.conf. Otherwise open its bus port",
             "%s answers, but no member connects to this node, so the members do not list or "
             "cannot reach this node",
             ADDRESS(unlisting));

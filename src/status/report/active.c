@@ -96,9 +96,13 @@ static void add_problem(const struct hs_health_facts *f, struct hs_health_report
         return;
     const struct hs_topo_node *subject = has_subject ? view.node : NULL;
 
+    bool is_inbound = c->kind == HS_CONDITION_BUS_UNREACHED || c->cause == HS_CAUSE_UNREACHED_SELF;
+    const char *remedy =
+        is_inbound && f->inbound_remedy != NULL ? f->inbound_remedy : cause->remedy;
+
     put_evidence(&evidence, f, &view, wording);
-    hs_health_add_cause(f, r, row->code, concerns_focus(f, &view) ? f->focus : subject,
-                        cause->remedy, "%s", text);
+    hs_health_add_cause(f, r, row->code, concerns_focus(f, &view) ? f->focus : subject, remedy,
+                        "%s", text);
 }
 
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,

@@ -11,4 +11,7 @@
 bool report_gather_conditions(struct hs_events *w, struct hs_health_facts *f); /* active.c */
 bool report_gather_trouble(struct hs_events *w, struct hs_health_facts *f); /* recent_trouble.c */
 
+/* inbound.c: writes h->inbound_remedy, unless this node knows no cause. */
+bool report_inbound_remedy(const struct hs_status_conf *conf, struct hs_status_report *h);
+
 #endif

@@ -101,6 +101,7 @@ struct hs_status_report *hs_status_begin(struct hs_status *s, const struct hs_pu
                  report_gather_trouble(conf->events, &h->facts);
     add_reported(s, h);
     h->facts.failures_n = hs_retry_lasting(h->facts.failures);
+    h->facts.inbound_remedy = report_inbound_remedy(conf, h) ? h->inbound_remedy : NULL;
     h->facts.log_error = hs_log_error();
     h->facts.log_lost_n = hs_log_lost();
     hs_files_loss(h->file_loss);

@@ -64,8 +64,15 @@ enum address_result address_admit(struct hs_reactor *r, int fd, bool bus, hs_ix 
     }
     address_release(r->net, at);
     count_add(r->counts, bus ? COUNT_links_per_ip : COUNT_clients_per_ip, 1);
+    if (bus)
+        atomic_store_explicit(&r->net->links_limited_ms, r->now_ms, memory_order_relaxed);
     tell(r, ip, bus, share.max);
     return ADDRESS_FULL;
+}
+
+int64_t hs_net_links_limited_ms(const struct hs_net *n)
+{
+    return atomic_load_explicit(&n->links_limited_ms, memory_order_relaxed);
 }
 
 void address_release(struct hs_net *n, hs_ix slot)
