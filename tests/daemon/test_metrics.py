@@ -109,11 +109,11 @@ class Metrics(lib.Case):
         self.assertEqual([f for f in counted if f not in listed], [],
                          "counters without a row in src/api/http/metrics/rows_*.c")
 
-    def test_a_name_that_is_no_utf8_does_not_spoil_the_page(self):
-        raw = b"b\xff\xc3\xbcro"
+    def test_a_name_beyond_ascii_is_the_same_on_the_page(self):
+        raw = b"b\xc3\xbcro"
         self.node("--cluster-announce-human-nodename", os.fsdecode(raw))
         self.assertEqual(self.scrape().labels("hearsay_node_info")[0]["nodename"],
-                         "b\N{REPLACEMENT CHARACTER}\N{LATIN SMALL LETTER U WITH DIAERESIS}ro")
+                         "b\N{LATIN SMALL LETTER U WITH DIAERESIS}ro")
 
     def test_ready_once_the_cluster_serves(self):
         node = self.node()

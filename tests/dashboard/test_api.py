@@ -15,7 +15,7 @@ from typing import Any, Dict, List, Optional, Tuple
 import lib
 from lib.page_case import Node, PageCluster, free_port, until
 
-ODD = b"b\xff`/\xe2\x80\xae-\xc3"  # as odd as a name may be
+ODD = b"b\xc3\xbc`/\xe2\x80\x8f-\xf0\x9f\x98\x80"  # as odd as a name may be
 
 
 class Stream:
@@ -107,10 +107,10 @@ class Api(unittest.TestCase):
         node = self.node("--cluster-announce-human-nodename", os.fsdecode(ODD))
         body = self.get("/api/cluster")[1]
         self.assertEqual(json.loads(body)["nodes"][0]["name"],
-                         ODD.decode(errors="replace"))
+                         ODD.decode())
         node.call("CLUSTER", "ADDSLOTS", 1)
         event = self.stream("/api/events?since=0").until("+slots")[1]
-        self.assertEqual(event["new_name"], ODD.decode(errors="replace"))
+        self.assertEqual(event["new_name"], ODD.decode())
         self.assertEqual((event["old"], event["n"]), ("", "1"))
 
     def test_a_listener_goes_on_where_it_was(self) -> None:

@@ -2,6 +2,7 @@
 # test: group=waiting load=30 jobs=nightly,asan,tsan-nightly
 """Consul's HTTP API: reads, blocking queries, registration and refusals."""
 import json
+import re
 import signal
 import subprocess
 import time
@@ -55,11 +56,11 @@ class Instances(ConsulCase):
                          ["a", host(9), ["v1", "x, `y`"], {"build-id": "7"}])
         self.assertEqual(json.loads(ctl(seed, "--json", "services", "web").stdout)["instances"],
                          listed)
-        self.assertRegex(ctl(seed, "services").stdout, r"INSTANCE +TAGS(.|\n)* a +v1,x, `y`")
+        self.assertRegex(ctl(seed, "services").stdout, r'INSTANCE +TAGS(.|\n)* a +v1,"x, `y`"')
         labels = api(seed, "prometheus-sd?service=web")[1]["labels"]
         self.assertEqual([labels[f"__meta_hearsay_{key}"]
                           for key in ("service_tags", "meta_build_id")],
-                         [",v1,x, `y`,", "7"])
+                         [",v1,x%2C `y`,", "7"])
 
     def test_a_modify_index_follows_its_own_object_on_every_member(self):
         def indexes(node):
@@ -370,8 +371,12 @@ class Registration(ConsulCase):
                 *((400, "GET", f"health/service/web?{query}", None, {}) for query in
                   ("filter=x", "dc=other", "ns=a", "peer=a", "index=x", "wait=x", "passing=x"))]:
             self.assertEqual(node.api.call(method, path, body, headers)[0], code, (path, headers))
-        self.wait(lambda: "refused a read" in node.read_log())
         self.assertEqual(node.api.get("catalog/services?dc=prod&stale=&token=t"), {})
+
+    def test_a_forbidden_read_is_logged_with_its_remedy(self):
+        node = self.agent(1)
+        node.api.call("GET", "agent/self", None, {"Host": "page.example", "Accept-Language": "en"})
+        self.wait(lambda: re.search("refused a read .* Use localhost", node.read_log()))
 
     def test_registration_is_off_by_default_and_needs_a_loopback_peer(self):
         outside = "192.0.2.1"

@@ -26,7 +26,8 @@ void refusals_log(struct refusals *all, const struct request *q, const char *pat
 {
     char ip[HS_IP_LEN];
     access_peer(q->connection, ip);
-    uint64_t hash = hs_wire_mix(hs_hash(ip, strlen(ip)), hs_hash(r->why, strlen(r->why)));
+    uint64_t hash =
+        hs_wire_mix(hs_hash(ip, strlen(ip)) + q->is_write, hs_hash(r->why, strlen(r->why)));
     if (refusals_are_due(all, hash, hs_clock().mono))
         hs_log(HS_LOG_WARNING,
                "consul-port refused a %s from %s to %.200s with status %u (%" PRIu64
