@@ -34,4 +34,11 @@ void hs_owned_ranges_fini(struct hs_owned_ranges *r);
 /* Writes a node's slots, as in " 0-99 101". */
 void hs_owned_ranges_put(struct hs_buffer *out, const struct hs_owned_ranges *r, uint32_t node);
 
+/* A time as CLUSTER NODES and nodes.conf show it. After a reset of the clock, a time can lie before
+ * 1970, but parsers expect no sign, and take 0 for "never". */
+static inline uint64_t hs_topo_shown_ms(int64_t ms)
+{
+    return ms < 0 ? 1 : (uint64_t)ms;
+}
+
 #endif

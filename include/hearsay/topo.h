@@ -170,13 +170,6 @@ struct hs_topo_stream {
     uint64_t first_ms, last_ms; /* Unix ms */
 };
 
-/* A time as CLUSTER NODES and nodes.conf show it. After a reset of the clock, a time can lie before
- * 1970, but parsers expect no sign, and take 0 for "never". */
-static inline uint64_t hs_topo_shown_ms(int64_t ms)
-{
-    return ms < 0 ? 1 : (uint64_t)ms;
-}
-
 enum { HS_SEEDS_MAX = 128 };
 
 /* The services that had no passing instance when a member left with a failing instance. */

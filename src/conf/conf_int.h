@@ -141,8 +141,8 @@ bool conf_refuse_line(struct conf_loader *l, const char *name, const char *text,
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* A template may fill only some of its `join` values. `i` is the row of `join`. Returns true. */
 bool conf_skip_empty_join(struct conf_loader *l, uint32_t i);
-/* parse.c. Whether the value is a secret key, although the directive's values appear in the log
- * and in replies. */
+/* secret_words.c. Whether the value is a secret key, although the directive's values appear in the
+ * log and in replies. */
 bool conf_exposes_key(const char *name, const char *value);
 /* Whether a directive with a name like this one may have a secret value. */
 bool conf_may_be_secret(const char *name);

@@ -71,12 +71,6 @@ bool conf_refuse_line(struct conf_loader *l, const char *name, const char *text,
                        name);
 }
 
-bool conf_may_be_secret(const char *name)
-{
-    return strstr(name, "pass") != NULL || strstr(name, "auth") != NULL ||
-           strstr(name, "user") != NULL;
-}
-
 /* A name that is neither near nor a synonym would mislead. In a name of several words, a near
  * spelling is the better evidence. */
 static void suggest(char *to, size_t size, const char *name, const char *nearest)

@@ -229,20 +229,6 @@ static bool load_service(struct conf_loader *l, const struct hs_arg *args, int n
     return why == NULL || conf_refuse(l, "'service %.100s': %s", n > 1 ? args[1].p : "", why);
 }
 
-/* hs_redact() masks a key together with the words by which it is recognized. */
-static bool is_masked(const char *word, const char *sign)
-{
-    char shown[2 * CONF_VALUE_MAX];
-    return strcasestr(word, sign) != NULL && strlen(word) < CONF_VALUE_MAX &&
-           strcasestr(hs_redact(word, shown, sizeof(shown)), sign) == NULL;
-}
-
-bool conf_exposes_key(const char *name, const char *value)
-{
-    return !conf_may_be_secret(name) &&
-           (is_masked(value, "hearsay-") || is_masked(value, "PRIVATE KEY"));
-}
-
 static bool exposes_key(const char *name, const struct hs_arg *args, int n)
 {
     for (int i = 1; i < n; i++)

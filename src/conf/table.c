@@ -372,7 +372,8 @@ const struct conf_row conf_table[] = {
          "Host name announced to other nodes and their clients."),
     {"cluster-announce-human-nodename", "name", SERVER, CONF_CLUSTER, CONF_TEXT,
      FIELD(announce_nodename), 0, 0, NULL, nodename, "", "", LIVE,
-     "Name that identifies this node in member lists, logs and events."},
+     "Name that identifies this node in member lists, logs and events. It must be UTF-8 text "
+     "without control characters."},
     TEXT(SERVER, CONF_CLUSTER, "cluster-announce-client-ipv4", announce_client_ipv4, ipv4, "", LIVE,
          "IPv4 address shown to clients, if it differs from the one that nodes use (Valkey 8)."),
     TEXT(SERVER, CONF_CLUSTER, "cluster-announce-client-ipv6", announce_client_ipv6, ipv6, "", LIVE,

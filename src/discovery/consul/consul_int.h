@@ -25,8 +25,6 @@
 enum {
     TOPIC_BUCKETS = 2048,
     CONNECTION_BYTES = 16 << 10, /* for the headers of a request and of its reply */
-    URL_BYTES_MAX = 8000,        /* beyond either limit, a request gets 414 */
-    URL_PARAMETERS_MAX = 100,    /* each takes 64 bytes of the connection's memory */
     BODY_MAX = 128 << 10,
     WHY_SIZE = 400,
 };

@@ -10,7 +10,9 @@
 #include <stdlib.h>
 
 enum {
-    BODIES_MAX = 4 << 20, /* bytes in all unfinished writes */
+    BODIES_MAX = 4 << 20,     /* bytes in all unfinished writes */
+    URL_BYTES_MAX = 8000,     /* beyond either limit, a request gets 414 */
+    URL_PARAMETERS_MAX = 100, /* each takes 64 of the CONNECTION_BYTES */
     WRITE_WAIT_MS = 10000,
     JITTER_PART = 16,       /* as in Consul */
     RENDER_WAIT_MS = 60000, /* after which a request looks at its topic again */

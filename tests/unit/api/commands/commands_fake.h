@@ -170,6 +170,12 @@ void hs_inline_wait(struct hs_net *n, int64_t max_ms)
     hs_inline_work(n);
 }
 
+int64_t hs_net_links_limited_ms(const struct hs_net *n)
+{
+    (void)n;
+    return 0;
+}
+
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
 {
     (void)n;

@@ -146,6 +146,12 @@ bool hs_core_port_is_tested(const struct hs_core *c)
     return false;
 }
 
+int64_t hs_net_links_limited_ms(const struct hs_net *n)
+{
+    (void)n;
+    return 0;
+}
+
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
 {
     (void)n, (void)total;
