@@ -64,6 +64,8 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf);
 /* Ends the thread that renders large replies. Call before destroying anything that `conf` names. */
 void hs_commands_stop(struct hs_commands *a);
 void hs_commands_destroy(struct hs_commands *a);
+/* Closes the clients that the snapshot's users no longer allow. Any thread. */
+void hs_commands_review_clients(struct hs_commands *a);
 struct hs_client_ops hs_commands_ops(struct hs_commands *a);
 
 /* Client port counters and process resource usage. Any thread may read them, but not on a hot path:

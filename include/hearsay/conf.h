@@ -293,15 +293,24 @@ bool hs_conf_reload(const struct hs_conf *started, int argc, char **argv, struct
                     struct hs_conf_result *r);
 
 struct hs_conf_changes {
-    const struct hs_conf *started, *running; /* as loaded at the start; after CONFIG SET */
+    const struct hs_conf *started, *applied; /* as loaded at the start; at the last reload */
     const struct hs_conf *written;           /* from hs_conf_reload(), like `loaded` */
     const struct hs_conf_result *loaded;
+    uint32_t clients_max; /* the size of the client tables */
     void (*report)(void *ctx, const char *directive, const char *sentence);
     void *ctx;
 };
 
-/* Reports each directive that was edited since the start, is not in effect, and is not reloaded. */
-void hs_conf_report_changes(const struct hs_conf_changes *x);
+/* Applies the edits of live directives and users to `next`, which begins as the running
+ * configuration. Reports each edit that needs a restart. Services and tags are left to the caller.
+ * On failure, sets `why`, and `next` must be discarded. */
+bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, char *why,
+                        size_t why_n);
+/* Records the edits that are now in effect in `running`. An edit that waits stays an edit. */
+void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes *x,
+                          const struct hs_conf *running);
+/* Whether directive i has different values. */
+bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i);
 
 /* Appends a warning to r->warnings, prefixed with the location `at`. */
 void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text);

@@ -105,6 +105,10 @@ bool hs_owner_checkpoint(struct hs_owner *o, struct hs_checkpoint_writer *w);
  * result appears in the snapshot. The copy is shallow, so referenced data must stay valid. Returns
  * false if an earlier command is still pending. */
 bool hs_owner_order(struct hs_owner *o, const struct hs_cmd *cmd);
+/* Queues a request of the kind HS_REQ_CONF without a client, from one thread. The owner borrows the
+ * request while hs_owner_has_conf_order() is true. By then, the snapshot has the result. */
+void hs_owner_order_conf(struct hs_owner *o, struct hs_request *req);
+bool hs_owner_has_conf_order(const struct hs_owner *o);
 /* How often this node has finished leaving its fleet. Any thread. */
 uint32_t hs_owner_leaves(const struct hs_owner *o);
 /* Returns the monotonic time of the last tick, which stops advancing if the owner hangs or runs out

@@ -1,5 +1,6 @@
-/* reload.c - reads the configuration again, and finds the changes that SIGHUP cannot apply.
+/* reload.c - reads the configuration again, and applies its edits to the running configuration.
  *
+ * Only edits apply, so a value from CONFIG SET stays until the file changes that directive.
  * Messages name directives but never their values, which may be passwords.
  */
 #include "conf_int.h"
@@ -28,42 +29,107 @@ static bool differs(const struct hs_conf *a, const struct hs_conf *b, const stru
 }
 
 static void report(const struct hs_conf_changes *x, const char *name,
-                   const struct hs_conf_place *at, const char *command)
+                   const struct hs_conf_place *at)
 {
     char text[HS_CONF_WARNING_LEN];
     int n = at->file == 0 ? 0
                           : snprintf(text, sizeof(text), "%s:%u: ", x->loaded->files[at->file - 1],
                                      (unsigned)at->line);
-    snprintf(text + n, sizeof(text) - (size_t)n, "'%s' %s, which needs a restart%s%s", name,
-             at->is_set ? "has changed" : "is no longer set", command[0] != '\0' ? " or " : "",
-             command);
+    snprintf(text + n, sizeof(text) - (size_t)n, "'%s' %s, which needs a restart", name,
+             at->is_set ? "has changed" : "is no longer set");
     x->report(x->ctx, name, text);
 }
 
-static void report_users(const struct hs_conf_changes *x)
+/* A file is safe only as a whole. While an edit of these barriers awaits a restart, a live edit
+ * that relies on the new barrier could open the running node. */
+static bool awaits_barrier(const struct hs_conf_changes *x)
 {
-    char name[HS_USER_NAME_LEN + 8];
-    const struct hs_conf_place *at = x->loaded->users;
-    for (const char *p = x->written->users; *p != '\0'; p += strcspn(p, "\n") + 1, at++) {
-        snprintf(name, sizeof(name), "user %.*s", (int)strcspn(p, " "), p);
-        if (!conf_has_user(x->started, p) && !conf_has_user(x->running, p))
-            report(x, name, at, "ACL SETUSER");
-    }
-    for (const char *p = x->started->users; *p != '\0'; p += strcspn(p, "\n") + 1) {
-        size_t n = strcspn(p, " ");
-        snprintf(name, sizeof(name), "user %.*s", (int)n, p);
-        if (hs_conf_user(x->written, p, n) == NULL && hs_conf_user(x->running, p, n) != NULL)
-            report(x, name, &(struct hs_conf_place){0}, "ACL DELUSER");
-    }
+    static const char *const barriers[] = {"bind", "cluster-key-file", "tls-cluster"};
+    for (size_t i = 0; i < sizeof(barriers) / sizeof(barriers[0]); i++)
+        if (hs_conf_differs(x->written, x->started, hs_conf_find(barriers[i], strlen(barriers[i]))))
+            return true;
+    return false;
 }
 
-void hs_conf_report_changes(const struct hs_conf_changes *x)
+static bool grants_access(const struct conf_row *row)
+{
+    return row->off == offsetof(struct hs_conf, protected_mode) ||
+           row->off == offsetof(struct hs_conf, requirepass) ||
+           row->off == offsetof(struct hs_conf, client_allow) ||
+           row->off == offsetof(struct hs_conf, bus_allow);
+}
+
+/* The client tables are sized at the start, and so are a guard's threads. */
+static bool needs_restart(const struct hs_conf_changes *x, const struct conf_row *row,
+                          const struct hs_conf *running)
+{
+    if (row->off == offsetof(struct hs_conf, maxclients))
+        return x->written->maxclients > x->clients_max;
+    if (row->off == offsetof(struct hs_conf, guard))
+        return x->written->guard == HS_GUARD_NO || running->guard == HS_GUARD_NO;
+    return !row->live || (grants_access(row) && awaits_barrier(x));
+}
+
+static bool take_row(const struct hs_conf *from, struct hs_conf *to, uint32_t i, char *why,
+                     size_t why_n)
+{
+    char value[CONF_VALUE_MAX];
+    return hs_conf_set(to, i, value, hs_conf_get(from, i, value, sizeof(value)), why, why_n) == 0;
+}
+
+/* requirepass has just replaced the default user's password, which a `user` line may override. */
+static const char *take_users(const struct hs_conf_changes *x, struct hs_conf *next)
+{
+    bool has_new_password = strcmp(x->written->requirepass, x->applied->requirepass) != 0;
+    const char *why = NULL;
+    for (const char *p = x->applied->users; *p != '\0'; p += strcspn(p, "\n") + 1)
+        if (hs_conf_user(x->written, p, strcspn(p, " ")) == NULL)
+            hs_user_drop(next, p, strcspn(p, " "));
+    for (const char *p = x->written->users; *p != '\0' && why == NULL; p += strcspn(p, "\n") + 1) {
+        struct hs_user u;
+        if (conf_has_user(x->applied, p) && !(has_new_password && strncmp(p, "default ", 8) == 0))
+            continue;
+        hs_user_get(x->written, p, strcspn(p, " "), &u);
+        why = hs_user_put(next, p, strcspn(p, " "), &u);
+    }
+    return why;
+}
+
+bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, char *why,
+                        size_t why_n)
 {
     for (uint32_t i = 0; i < conf_table_n; i++) {
         const struct conf_row *row = &conf_table[i];
-        if (!conf_is_reloaded(row) && differs(x->written, x->started, row) &&
-            differs(x->written, x->running, row))
-            report(x, row->name, &x->loaded->places[i], row->live ? "CONFIG SET" : "");
+        if (conf_is_reloaded(row) || !differs(x->written, next, row))
+            continue;
+        if (needs_restart(x, row, next) && differs(x->written, x->started, row))
+            report(x, row->name, &x->loaded->places[i]);
+        else if (!needs_restart(x, row, next) && differs(x->written, x->applied, row) &&
+                 !take_row(x->written, next, i, why, why_n))
+            return false;
     }
-    report_users(x);
+    bool users_wait = awaits_barrier(x);
+    if (users_wait && strcmp(x->written->users, x->applied->users) != 0)
+        report(x, "user", &(struct hs_conf_place){.is_set = true});
+    const char *fault = users_wait ? NULL : take_users(x, next);
+    if (fault != NULL)
+        snprintf(why, why_n, "%s", fault);
+    return fault == NULL && hs_conf_check_values(next, why, why_n) == 0;
+}
+
+void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes *x,
+                          const struct hs_conf *running)
+{
+    for (uint32_t i = 0; i < conf_table_n; i++) {
+        const struct conf_row *row = &conf_table[i];
+        if (!needs_restart(x, row, running))
+            memcpy((char *)applied + row->off, (const char *)x->written + row->off, row->size);
+    }
+    if (!awaits_barrier(x))
+        memcpy(applied->users, x->written->users, sizeof(applied->users));
+}
+
+bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i)
+{
+    return differs(a, b, &conf_table[i]);
 }

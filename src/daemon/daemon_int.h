@@ -85,6 +85,7 @@ struct daemon {
     struct hs_conf conf;
     struct hs_conf started; /* conf as it was loaded, before start-up adjusted it */
     struct hs_conf_result loaded;
+    struct reloads *reloads;            /* NULL before the first reload */
     char configured_tags[HS_TAGS_SIZE]; /* as of the last successful reload */
     char ordered_tags[2][HS_TAGS_SIZE]; /* lent to the owner thread */
     uint32_t tag_orders_n;
@@ -218,7 +219,13 @@ void daemon_tell_address(void *unused);
 void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
 bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 
+/* edits.c. Applies the edited live directives and users, and notes the outcome. */
+void daemon_apply_edits(struct daemon *d, const struct hs_conf *written,
+                        const struct hs_conf_result *loaded, struct hs_status_reload *outcome);
+
 /* tls_files.c */
+/* Takes ownership of the keys. `when` completes the log line. */
+void daemon_adopt_keys(struct hs_tls *tls, struct hs_tls_keys *k, const char *when);
 /* Loads what TLS needs, if it is asked for. */
 int daemon_load_keys(struct daemon *d);
 int daemon_check_keys(const struct daemon *d); /* for --check-config */
@@ -244,6 +251,8 @@ void daemon_lock_stop(const struct daemon *d);
 /* orders.c */
 /* False if the owner thread is stalled. */
 bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
+/* Waits until the owner has finished with hs_owner_order_conf(). False if it is stalled. */
+bool daemon_await_conf_order(struct daemon *d);
 /* Waits until a fleet member has announced its leave or its restart. */
 void daemon_leave(struct daemon *d);
 

@@ -29,6 +29,15 @@ bool daemon_order(struct daemon *d, const struct hs_cmd *cmd)
     return order_before(d, cmd, hs_clock().mono.ms + STALL_MS);
 }
 
+bool daemon_await_conf_order(struct daemon *d)
+{
+    int64_t until_ms = hs_clock().mono.ms + STALL_MS;
+    while (hs_owner_has_conf_order(d->owner))
+        if (!sleep_before(until_ms))
+            return false;
+    return true;
+}
+
 void daemon_leave(struct daemon *d)
 {
     if (!hs_conf_is_fleet(&d->conf) || !d->owner_thread.is_started)

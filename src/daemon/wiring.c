@@ -371,6 +371,7 @@ void daemon_demolish(struct daemon *d)
     hs_keyring_destroy(d->keyring);
     hs_commands_destroy(d->admin);
     hs_status_destroy(d->status);
+    hs_free(d->reloads);
     hs_script_destroy(d->script);
     hs_events_destroy(d->watch);
     if (d->snapshot != NULL)

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import tempfile
 
@@ -67,18 +68,51 @@ class Reload(Files):
         self.assertEqual(tags(node.start()), {"version": "3", "flag": "1", "live": "1"})
 
     def test_changes_that_need_a_restart_are_named_without_their_values(self):
-        node = self.member("maxclients 50\ntimeout 5\nuser old on >a\n")
-        self.assertEqual(node.call("CONFIG", "SET", "timeout", 6), "OK")
-        self.reload(node, "timeout 6\nfleet-reap-after 5\nguard-auth-pass hush\nuser new on >b\n")
+        node = self.member("maxclients 50\n")
+        self.reload(node, "fleet-reap-after 5\nguard-auth-pass hush\n")
         self.wait(lambda: self.problem(node, "restart-needed"))
         self.assertEqual(set(self.problem(node, "restart-needed").split(": ")[1].split(", ")),
-                         {"maxclients", "fleet-reap-after", "guard-auth-pass", "user new",
-                          "user old"})
-        self.assertIn("node.conf:2: 'fleet-reap-after' has changed", node.read_log())
+                         {"maxclients", "fleet-reap-after"})
+        self.assertIn("node.conf:1: 'fleet-reap-after' has changed", node.read_log())
         self.assertIn("'maxclients' is no longer set", node.read_log())
+        self.assertIn("Reloaded 'guard-auth-pass'", node.read_log())
         self.assertNotIn("hush", node.read_log())
-        self.reload(node, "maxclients 50\ntimeout 5\nuser old on >a\n")
+        self.reload(node, "maxclients 50\n")
         self.wait(lambda: not self.problem(node, "restart-needed"))
+
+    def test_edits_of_live_directives_apply_and_other_changes_stay(self):
+        node = self.member("timeout 5\ntcp-keepalive 20\ngossip-interval 50\n")
+
+        def values():
+            return [node.call("CONFIG", "GET", name)[1] for name in
+                    ("timeout", "tcp-keepalive", "gossip-interval", "fleet-hold-down")]
+
+        self.assertEqual(node.call("CONFIG", "SET", "timeout", 6, "tcp-keepalive", 21), "OK")
+        self.reload(node, "timeout 5\ntcp-keepalive 22\nfleet-hold-down 5s\n")
+        self.wait(lambda: values() == ["6", "22", "20", "5"])
+        self.assertEqual(self.problem(node, "restart-needed"), "")
+        self.reload(node, "timeout 5\ntcp-keepalive 20\ngossip-interval 50\n")  # as at the start
+        self.wait(lambda: values() == ["6", "20", "50", "30"])
+
+    def test_access_opens_only_together_with_the_barrier_that_it_relies_on(self):
+        node = self.member("")
+        (self.home / "key").write_text(self.key)
+        self.reload(node, f"cluster-key-file {self.home}/key\nbus-allow 0.0.0.0/0\ntimeout 7\n")
+        self.wait(lambda: "bus-allow" in self.problem(node, "restart-needed"))
+        self.assertNotEqual(node.call("CONFIG", "GET", "bus-allow")[1], "0.0.0.0/0")
+        self.assertEqual(node.call("CONFIG", "GET", "timeout")[1], "7")
+        self.reload(node, "bus-allow 0.0.0.0/0\n")
+        self.wait(lambda: node.call("CONFIG", "GET", "bus-allow")[1] == "0.0.0.0/0", 20)
+
+    def test_edited_users_apply_and_a_removed_user_is_disconnected(self):
+        node = self.member("user old on >a &* +@all\nuser kept on >k +@all\n")
+        self.assertEqual(node.call("ACL", "SETUSER", "live", "on"), "OK")
+        client = self.enterContext(socket.create_connection((node.address, node.port), 30))
+        client.sendall(b"AUTH old a\r\n")
+        self.assertEqual(client.recv(99), b"+OK\r\n")
+        self.reload(node, "user new on >b +@all\nuser kept on >k +@all\n")
+        self.assertEqual(client.recv(99), b"")
+        self.assertEqual(set(node.call("ACL", "USERS")), {"default", "kept", "live", "new"})
 
     def test_a_failed_reload_is_a_problem_until_a_reload_succeeds(self):
         keys = self.home / "keys"

@@ -1,4 +1,5 @@
-/* reload.c - SIGHUP: reopens the log, and reloads the keys, the tags and the plug-ins.
+/* reload.c - SIGHUP: reopens the log, and reloads the settings, the keys, the tags and the
+ * plug-ins.
  *
  * The key files and the configuration succeed or fail independently. The health report shows the
  * outcome until the next reload.
@@ -11,16 +12,6 @@ struct reload {
     struct hs_conf written;
     struct hs_conf_result loaded;
 };
-
-static void note_change(void *ctx, const char *directive, const char *sentence)
-{
-    struct hs_status_reload *outcome = ctx;
-    size_t n = strlen(outcome->restart_for);
-    hs_log(HS_LOG_WARNING, "%s.", sentence);
-    if (n + strlen(directive) + 2 < sizeof(outcome->restart_for))
-        snprintf(outcome->restart_for + n, sizeof(outcome->restart_for) - n, "%s%s",
-                 n > 0 ? ", " : "", directive);
-}
 
 /* The tags of `tags` that `others` lacks: with any value, or with the same value. */
 static void subtract(char out[HS_TAGS_SIZE], const char *tags, const char *others, bool by_key)
@@ -91,13 +82,8 @@ static void apply(struct daemon *d, const struct reload *r, struct hs_status_rel
     log_new_warnings(&d->loaded, &r->loaded);
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
     snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&view->topo->nodes[0]));
-    hs_conf_report_changes(&(struct hs_conf_changes){.started = &d->started,
-                                                     .running = &view->conf,
-                                                     .written = &r->written,
-                                                     .loaded = &r->loaded,
-                                                     .report = note_change,
-                                                     .ctx = outcome});
     hs_snapshot_end(d->snapshot, reader);
+    daemon_apply_edits(d, &r->written, &r->loaded, outcome);
     const char *why = apply_tags(d, tags, r->written.announce_tags);
     if (why != NULL)
         hs_server_reload_failed(outcome, "The tags stay as they are", why);
@@ -107,7 +93,7 @@ static void apply(struct daemon *d, const struct reload *r, struct hs_status_rel
 static void reload_configuration(struct daemon *d, struct hs_status_reload *outcome)
 {
     if (d->loaded.is_from_pipe)
-        hs_log(HS_LOG_WARNING, "The services and tags stay as they are: the configuration is not a "
+        hs_log(HS_LOG_WARNING, "The settings stay as they are: the configuration is not a "
                                "regular file, so it cannot be read again.");
     /* Flags cannot have changed, but a plug-in's files can. */
     if (d->loaded.files_n == 0 || d->loaded.is_from_pipe) {
@@ -115,10 +101,11 @@ static void reload_configuration(struct daemon *d, struct hs_status_reload *outc
         return;
     }
     struct reload *r = hs_reserve(sizeof(*r));
-    if (r != NULL && hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded))
+    if (r != NULL && hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded) &&
+        hs_commands_check_renamed(&r->written, &r->loaded))
         apply(d, r, outcome);
     else
-        hs_server_reload_failed(outcome, "The services and tags stay as they are",
+        hs_server_reload_failed(outcome, "The settings stay as they are",
                                 r != NULL ? r->loaded.why : "out of memory");
     hs_free(r);
 }
@@ -128,6 +115,7 @@ void daemon_reload(struct daemon *d)
     struct hs_status_reload outcome = {0};
     char why[1024];
     hs_log_reopen();
+    reload_configuration(d, &outcome); /* first, because it may name other TLS files */
     bool has_new_keys = daemon_reload_keys(d, why, sizeof(why));
     if (!has_new_keys)
         hs_server_reload_failed(&outcome, "TLS keeps its old certificates and keys", why);
@@ -136,7 +124,6 @@ void daemon_reload(struct daemon *d)
     DAEMON_EACH_PLUGIN (p)
         if (p->reload_secrets != NULL)
             p->reload_secrets(&d->server, &outcome);
-    reload_configuration(d, &outcome);
     hs_status_set_reload(d->status, &outcome);
     if (d->metrics != NULL && has_new_keys)
         hs_http_renew(d->metrics);

@@ -17,7 +17,7 @@ static void tell_dates(struct hs_tls *tls, const char *when)
            end);
 }
 
-static void adopt(struct hs_tls *tls, struct hs_tls_keys *k, const char *when)
+void daemon_adopt_keys(struct hs_tls *tls, struct hs_tls_keys *k, const char *when)
 {
     char fault[HS_TLS_LOAD_WHY_LEN], warning[HS_TLS_WHY_LEN];
     snprintf(fault, sizeof(fault), "%s", hs_tls_keys_date_fault(k));
@@ -95,7 +95,7 @@ int daemon_load_keys(struct daemon *d)
     if (hs_tls_keys_role_fault(keys)[0] != '\0')
         hs_log(HS_LOG_WARNING, "%s. The node reads the files again until they are fit.",
                hs_tls_keys_role_fault(keys));
-    adopt(d->tls, keys, "loaded");
+    daemon_adopt_keys(d->tls, keys, "loaded");
     return DAEMON_OK;
 }
 
@@ -118,7 +118,7 @@ bool daemon_reload_keys(struct daemon *d, char *why, size_t why_n)
     struct hs_tls_keys *keys = hs_tls_load_again(d->tls, why, why_n);
     if (keys == NULL)
         return false;
-    adopt(d->tls, keys, "loaded again");
+    daemon_adopt_keys(d->tls, keys, "loaded again");
     return true;
 }
 

@@ -297,6 +297,7 @@ void owner_turn(struct hs_owner *o)
     if (hs_topo_builder_advance(o->builder, o->now.mono))
         o->published_stale = true;
     owner_snapshot_if_due(o);
+    owner_order_finish(o);
     owner_answers_flush(o);
     owner_post_wakes(o);
     forget_unused(o);

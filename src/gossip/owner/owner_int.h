@@ -264,6 +264,8 @@ struct hs_owner {
     bool starved;            /* no chunk is free */
     struct hs_cmd order;     /* mailbox of hs_owner_order(), guarded by order_state */
     atomic_int order_state;
+    _Atomic(struct hs_request *) conf_order; /* or NULL */
+    bool has_taken_conf_order;
     _Atomic uint32_t leaves_n; /* times that this node has left its fleet */
     atomic_bool stop;
     _Atomic int64_t deadline_ms;  /* of the stop, or 0 */
@@ -300,6 +302,8 @@ void owner_table_renew(struct hs_owner *o);
 bool owner_order_waits(struct hs_owner *o);
 /* Runs the pending internal command. Requires owner_order_waits() and owner_may_step(). */
 void owner_order_take(struct hs_owner *o);
+/* Call after each iteration's snapshot. */
+void owner_order_finish(struct hs_owner *o);
 
 /* stop.c */
 /* Delays shutdown until other nodes hold every message whose PUBLISH was acknowledged. */
@@ -324,6 +328,7 @@ bool owner_may_keep(struct hs_owner *o, const struct hs_link_up *ends);
 
 /* requests.c */
 void owner_request(struct hs_owner *o, struct hs_request *req);
+void owner_adopt_conf(struct hs_owner *o, struct hs_request *req); /* without an answer */
 
 /* answers.c */
 void owner_answer(struct hs_owner *o, struct hs_request *req);

@@ -57,11 +57,10 @@ void hs_owner_net_tune(const struct hs_conf *conf, struct hs_net_tune *out)
     };
 }
 
-static void adopt_conf(struct hs_owner *o, struct hs_request *req)
+void owner_adopt_conf(struct hs_owner *o, struct hs_request *req)
 {
     if (req->conf_n != o->conf_n) { /* the request would undo a concurrent change */
         req->err = HS_CMD_ERR_CONF_CHANGED;
-        owner_answer(o, req);
         return;
     }
     struct hs_core_conf core_conf;
@@ -83,7 +82,6 @@ static void adopt_conf(struct hs_owner *o, struct hs_request *req)
     hs_log_set_level(o->conf.loglevel);
     hs_log_set_format(o->conf.log_format);
     req->err = HS_CMD_OK;
-    owner_answer(o, req);
 }
 
 /* Sleeps in short slices, so that a shutdown can interrupt DEBUG SLEEP. */
@@ -104,7 +102,8 @@ void owner_request(struct hs_owner *o, struct hs_request *req)
         command(o, req);
         break;
     case HS_REQ_CONF:
-        adopt_conf(o, req);
+        owner_adopt_conf(o, req);
+        owner_answer(o, req);
         break;
     case HS_REQ_SHUTDOWN:
         req->next = o->shutdowns;

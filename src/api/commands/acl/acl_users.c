@@ -2,15 +2,19 @@
  * changed as by CONFIG SET, and kept by CONFIG REWRITE. */
 #include "commands_int.h"
 
-/* Those who have lost a right they use have to go, on whatever reactor they are. */
-static void judge_all(struct session *s, const struct hs_conf *conf)
+void hs_commands_review_clients(struct hs_commands *a)
 {
-    struct hs_commands *a = s->admin;
-    s->leaves = s->leaves || !commands_may_stay(s, conf); /* behind this reply */
     for (uint32_t i = 0; i < a->conf.reactors; i++) {
         atomic_store(&a->reactors[i].judges, true);
         hs_net_wake(*a->conf.net, i);
     }
+}
+
+/* Closes each client that has lost a permission that it uses, on every reactor. */
+static void judge_all(struct session *s, const struct hs_conf *conf)
+{
+    s->leaves = s->leaves || !commands_may_stay(s, conf); /* after this reply */
+    hs_commands_review_clients(s->admin);
 }
 
 static bool is_adopted(struct session *s, const struct commands_request *r)
