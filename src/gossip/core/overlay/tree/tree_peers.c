@@ -32,7 +32,8 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         s->children &= ~bit;
         s->served &= ~bit;
         s->heard &= ~bit;
-        s->unknown |= s->next > 0 ? bit : 0;
+        /* A ticket must await even a guess, or too many publishers would take a turn at once. */
+        s->unknown |= s->next > 0 && !s->has_tickets ? bit : 0;
         s->attached &= ~bit;
         s->told &= ~bit;
         s->covered &= ~bit;
