@@ -8,7 +8,7 @@ import xml.etree.ElementTree as tree
 import lib
 from hosts import BUILD, HEARSAYD, THERE4, BenchCase, until
 
-FLEET = ("--fleet", "test", "--cluster-node-timeout", 2000)
+FLEET = ("--fleet", "test", "--bus-allow", "private", "--cluster-node-timeout", 2000)
 CHURN = ("--mode", "fleet", "--peers", 200, "--churn", 100, "--warmup", 0, "--duration", "2s")
 
 
