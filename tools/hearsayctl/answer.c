@@ -26,7 +26,7 @@ struct output {
 };
 
 /* 0, or a negative errno. A rejected login ends the program. */
-static int log_in(struct server *s, const struct options *o, const struct entry *e)
+static int log_in(struct server *s, const struct options *o, const struct entry_point *e)
 {
     struct hs_reply reply;
     int err = server_connect(s, o, e);
@@ -98,7 +98,7 @@ static void run_program(char **argv, const char *input, size_t n, struct output 
 }
 
 /* The output may contain any bytes, so it cannot be a word of hs_remote_call(). */
-static void send_reply(const struct options *o, const struct entry *e, const char *token,
+static void send_reply(const struct options *o, const struct entry_point *e, const char *token,
                        const struct output *out)
 {
     struct server s;
@@ -127,7 +127,7 @@ static bool has_token(const struct hs_reply *message)
 }
 
 /* A backlog of questions that nobody awaits would make every later question time out too. */
-static bool has_expired(const struct options *o, const struct entry *e, const char *token)
+static bool has_expired(const struct options *o, const struct entry_point *e, const char *token)
 {
     struct server s;
     struct hs_reply reply;
@@ -142,7 +142,7 @@ static bool has_expired(const struct options *o, const struct entry *e, const ch
     return is_refused;
 }
 
-static void handle(const struct options *o, const struct entry *e, struct hs_reply push)
+static void handle(const struct options *o, const struct entry_point *e, struct hs_reply push)
 {
     static struct output out;
     struct hs_reply kind, channel, message;
@@ -158,7 +158,7 @@ static void handle(const struct options *o, const struct entry *e, struct hs_rep
 }
 
 /* Returns when the connection fails. False if it never had the subscription. */
-static bool serve(struct server *s, const struct options *o, const struct entry *e)
+static bool serve(struct server *s, const struct options *o, const struct entry_point *e)
 {
     struct hs_reply reply;
     if (log_in(s, o, e) != 0 || HS_REMOTE_CALL(&s->remote, &reply, "SUBSCRIBE", o->args[0]) != 0)

@@ -19,9 +19,15 @@ const struct command commands[] = {
      "Shows when the state changed and which masters report the node as failing. The exit status\n"
      "is 0 only if the state is ok and a replica replicates.",
      "why 127.0.0.1:7003"},
-    {"events", "", "Lf", 0, 0, run_events, "Show recent events.",
-     "Prints one line per event, with the time in UTC. Each node keeps its own events.",
-     "--json events --follow"},
+    {"events", " [PATTERN...]", "Lf", 0, INT_MAX, run_events,
+     "Show recent events, or run a command for each new event.",
+     "Prints one line per event, with the time in UTC. Each node keeps its own events. A pattern "
+     "is\n"
+     "a name such as +fail or -fail, a name without its sign for both, or has wildcards.\n"
+     "With '-- COMMAND', the command runs for each new event, one at a time and without a shell. "
+     "It\n"
+     "reads the event and its member as JSON on standard input.",
+     "events +node +left +fail -- ./on-change"},
     {"check", "", "wM", 0, 0, run_check, "Check whether the guards could fail over now.",
      "Send this command to a guard. The exit status is 1 if a line starts with BAD.", "check"},
     {"switchover", " NODE", "Oy", 1, 1, run_switchover,
@@ -43,6 +49,12 @@ const struct command commands[] = {
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
      "keeps them over a restart.",
      "tag set service=web version=2"},
+    {"config", " get|set NAME...", "", 2, INT_MAX, run_config,
+     "Show or change the node's settings.",
+     "Use 'get PATTERN' or 'set NAME VALUE...'. Only live directives can be set, and a restart "
+     "undoes\n"
+     "the change. For a lasting change, edit the configuration file, and send SIGHUP.",
+     "config set cluster-node-timeout 5s"},
     {"services", " [NAME]", "GXYwM", 0, 1, run_services, "List the instances of the services.",
      "The states are passing, failing, drained and down. Only a passing instance gets traffic.\n"
      "The column REASON says why an instance is missing from DNS, or is listed despite a fault.\n"

@@ -11,14 +11,14 @@
 enum { ENTRIES_MAX = 16, FILTERS_MAX = 32 };
 
 /* An address of the node to ask. */
-struct entry {
+struct entry_point {
     char host[HS_ENDPOINT_HOST_LEN];
     uint16_t port;
 };
 
 struct options {
-    struct hs_remote_conf remote;      /* without host and port */
-    struct entry entries[ENTRIES_MAX]; /* the first that accepts a connection is used */
+    struct hs_remote_conf remote;            /* without host and port */
+    struct entry_point entries[ENTRIES_MAX]; /* the first that accepts a connection is used */
     uint32_t entries_n;
     struct hs_remote_tls_conf tls;
     const char *user, *password;
@@ -31,6 +31,7 @@ struct options {
     const struct command *command;
     char **args; /* the words after the command */
     int args_n;
+    int program_n; /* how many of those words follow a -- */
 };
 
 /* options.c. Exits after --help, --version or a usage error. */
@@ -86,7 +87,7 @@ void server_open(struct server *s, const struct options *o, const char *host, ui
 /* The same for a host, but false if the connection or the login fails. */
 bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port);
 /* Connects to one address of the command line, without a login. 0, or a negative errno. */
-int server_connect(struct server *s, const struct options *o, const struct entry *e);
+int server_connect(struct server *s, const struct options *o, const struct entry_point *e);
 /* These end the program if the reply rejects a login, or denies a command. */
 void server_require_login(const struct server *s, const struct options *o,
                           const struct hs_reply *reply);
@@ -113,6 +114,7 @@ enum exit_status run_status(const struct options *o);
 enum exit_status run_create(const struct options *o);
 enum exit_status run_why(const struct options *o);
 enum exit_status run_events(const struct options *o);
+enum exit_status run_config(const struct options *o);
 enum exit_status run_check(const struct options *o);
 enum exit_status run_switchover(const struct options *o);
 enum exit_status run_batches(const struct options *o);

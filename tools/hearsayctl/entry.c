@@ -50,7 +50,7 @@ static void take_list(struct options *o, const char *list, uint16_t port, bool i
                 port);
         if (o->entries_n == ENTRIES_MAX)
             die(EXIT_CANNOT_ASK, "%s has more than %d addresses", source, ENTRIES_MAX);
-        struct entry *entry = &o->entries[o->entries_n++];
+        struct entry_point *entry = &o->entries[o->entries_n++];
         memcpy(entry->host, e.host, sizeof(entry->host));
         entry->port = port != 0 ? port : e.port;
         take_url(o, &e);

@@ -2,15 +2,12 @@
  *
  * Following polls the node's journal by sequence number. Unlike a subscription, that gives every
  * event its time and leaves no gap between the history and new events. */
+#include "events.h"
 #include "cluster.h"
-
-#include "hearsay/events.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-enum { FOLLOW_MS = 100, LINE_LEN = HS_EVENTS_TEXT_MAX, EVENT_LEN = 64 };
 
 /* The number of node IDs in a list with commas, or 0 for any other value. */
 static size_t count_ids(const char *value)
@@ -20,19 +17,6 @@ static size_t count_ids(const char *value)
             return 0;
         if (value[HS_ID_LEN] == '\0')
             return n;
-    }
-}
-
-static void print_field(const char *key, const char *value)
-{
-    if (output_is_json()) {
-        json_string(key, value);
-    } else if (value[0] != '\0') {
-        size_t ids_n = count_ids(value);
-        say(PLAIN, " %s=%.*s", key, ids_n > 0 ? SHORT_ID : LINE_LEN,
-            ids_n > 0 ? value : quoted(value));
-        for (size_t i = 1; i < ids_n; i++)
-            say(PLAIN, ",%.*s", SHORT_ID, value + i * (HS_ID_LEN + 1));
     }
 }
 
@@ -46,36 +30,36 @@ static bool is_about_slots(const char *word)
     return false;
 }
 
-static void print_event(struct hs_reply event, bool is_fleet)
+static void print_field(void *is_fleet, const char *key, const char *value)
 {
-    enum { SEQ, AT, NAME, TEXT, FIELDS };
-    struct hs_reply f[FIELDS];
-    char at[HS_WALL_TEXT_LEN], name[EVENT_LEN], line[LINE_LEN], *rest = line;
-    for (int i = 0; i < FIELDS; i++)
-        if (!hs_reply_shift(&event, &f[i]) || (i == AT && (uint64_t)f[i].number >> 47 != 0))
-            die(EXIT_CANNOT_ASK, "the node sent a malformed event");
-    hs_wall_text((hs_wall){f[AT].number}, at);
-    reply_copy(&f[NAME], name, sizeof(name));
-    reply_copy(&f[TEXT], line, sizeof(line));
-    if (is_fleet && is_about_slots(name))
+    if (*(bool *)is_fleet && is_about_slots(key))
+        return;
+    if (output_is_json()) {
+        json_string(key, value);
+    } else if (value[0] != '\0') {
+        size_t ids_n = count_ids(value);
+        say(PLAIN, " %s=%.*s", key, ids_n > 0 ? SHORT_ID : HS_EVENTS_TEXT_MAX,
+            ids_n > 0 ? value : quoted(value));
+        for (size_t i = 1; i < ids_n; i++)
+            say(PLAIN, ",%.*s", SHORT_ID, value + i * (HS_ID_LEN + 1));
+    }
+}
+
+static void print_event(const struct event *e, bool is_fleet)
+{
+    char at[HS_WALL_TEXT_LEN];
+    hs_wall_text((hs_wall){e->at_ms}, at);
+    if (is_fleet && is_about_slots(e->name))
         return;
     if (output_is_json()) {
         json_open(NULL, '{');
-        json_string("event", name);
-        json_number("at_ms", f[AT].number);
+        json_string("event", e->name);
+        json_number("at_ms", e->at_ms);
     } else {
         say(PLAIN, "%s  ", at);
-        say(BOLD, "%-16s", name);
+        say(BOLD, "%-16s", e->name);
     }
-    for (char *value; (value = strsep(&rest, " ")) != NULL;) {
-        const char *key = strsep(&value, "=");
-        if (value != NULL && !(is_fleet && is_about_slots(key))) {
-            char plain[LINE_LEN]; /* "-" stands for an empty value */
-            hs_percent_decode(value, strcmp(value, "-") == 0 ? 0 : strlen(value), plain,
-                              sizeof(plain));
-            print_field(key, plain);
-        }
-    }
+    event_each_field(e, print_field, &is_fleet);
     if (output_is_json())
         json_close('}');
     else
@@ -83,17 +67,17 @@ static void print_event(struct hs_reply event, bool is_fleet)
 }
 
 /* Prints the events after *seq and advances it. False if the journal no longer has them. */
-static bool print_since(struct server *s, int64_t *seq, bool is_fleet)
+static bool print_since(struct server *s, const struct options *o, int64_t *seq, bool is_fleet)
 {
     char since[24];
     snprintf(since, sizeof(since), "%" PRId64, *seq);
     struct hs_reply reply = server_call(s, WORDS("HEARSAY", "TOPOLOGY", "SINCE", since));
-    struct hs_reply changes = reply_field(reply, "changes"), event, number;
+    struct hs_reply changes = reply_field(reply, "changes");
     *seq = reply_field(reply, "version").number;
-    while (hs_reply_shift(&changes, &event)) {
-        print_event(event, is_fleet);
-        if (hs_reply_shift(&event, &number) && number.number > *seq)
-            *seq = number.number;
+    for (struct event e; event_shift(&changes, &e);) {
+        if (event_is_wanted(o, e.name))
+            print_event(&e, is_fleet);
+        *seq = hs_max(*seq, e.seq);
     }
     return reply_field(reply, "full").number == 0;
 }
@@ -102,12 +86,15 @@ enum exit_status run_events(const struct options *o)
 {
     struct server s;
     struct cluster self;
+    event_check_patterns(o);
+    if (o->program_n > 0)
+        events_handle(o);
     server_open(&s, o, NULL, 0);
     cluster_parse(&self, &s, server_call(&s, WORDS("HEARSAY", "STATUS", "MYSELF")));
     int64_t oldest = self.events_oldest, newest = self.events_newest;
     int64_t seq = newest - o->last > oldest ? newest - o->last : oldest;
     for (;;) {
-        if (!print_since(&s, &seq, self.is_fleet))
+        if (!print_since(&s, o, &seq, self.is_fleet))
             fputs("hearsayctl: some events were overwritten before they could be read\n", stderr);
         if (!o->follow || fflush(stdout) != 0)
             break;

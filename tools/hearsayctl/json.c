@@ -11,17 +11,26 @@
 
 static struct hs_buffer out;
 static int depth;
-static FILE *redirected;
+static bool is_captured;
 
-void json_redirect(FILE *to)
+void json_capture(void)
 {
-    redirected = to;
+    is_captured = true;
+}
+
+char *json_captured(void)
+{
+    char *line = out.p;
+    out = (struct hs_buffer){0};
+    is_captured = false;
+    return line;
 }
 
 void json_discard(void)
 {
     hs_buffer_free(&out);
     depth = 0;
+    is_captured = false;
 }
 
 /* Keys can be users' text too, which stays unchanged. */
@@ -46,11 +55,14 @@ void json_close(char bracket)
     if (--depth > 0)
         return;
     progress_clear();
+    hs_buffer_puts(&out, "\n");
     if (out.failed) {
         fputs("hearsayctl: out of memory\n", stderr);
         exit(EXIT_CANNOT_ASK);
     }
-    fprintf(redirected != NULL ? redirected : stdout, "%s\n", out.p);
+    if (is_captured)
+        return;
+    fputs(out.p, stdout);
     json_discard();
 }
 
@@ -65,6 +77,12 @@ void json_string(const char *key, const char *text)
         json_text(key, text, strlen(text));
     else
         hs_json_string(after_key(key), NULL, NULL);
+}
+
+void json_value(const char *key, const char *line)
+{
+    hs_json_key(after_key(key), NULL);
+    hs_buffer_put(&out, line, strcspn(line, "\n"));
 }
 
 void json_number(const char *key, int64_t value)

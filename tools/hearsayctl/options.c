@@ -1,5 +1,5 @@
 /* options.c - the command line. Options may come before or after the command. */
-#include "ctl.h"
+#include "events.h"
 
 #include <getopt.h>
 #include <limits.h>
@@ -208,6 +208,21 @@ static bool asks_for_json(int argc, char **argv)
     return false;
 }
 
+/* getopt_long() drops the --, and would take the name of an event such as -fail for options. A
+ * backslash hides that sign, and means nothing in a pattern. Returns the words after the --. */
+static int prepare_words(int argc, char **argv)
+{
+    bool has_events = false;
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--") == 0)
+            return argc - i - 1;
+        if (has_events && event_is_end(argv[i]) && asprintf(&argv[i], "\\%s", argv[i]) < 0)
+            die(EXIT_CANNOT_ASK, "out of memory");
+        has_events |= strcmp(argv[i], "events") == 0;
+    }
+    return 0;
+}
+
 static _Noreturn void exit_with_help(const char *topic)
 {
     if (topic == NULL || strcmp(topic, "help") == 0)
@@ -248,6 +263,7 @@ void options_parse(struct options *o, int argc, char **argv)
         .interval_ms = 1000,
     };
     output_init(asks_for_json(argc, argv)); /* so that usage errors are JSON too */
+    int words_n = prepare_words(argc, argv);
     read_options(o, &g, argc, argv);
     if (g.has['V']) {
         printf("hearsayctl %s\n", hs_build_version);
@@ -269,6 +285,7 @@ void options_parse(struct options *o, int argc, char **argv)
     o->follow = g.has['f'];
     o->watch = g.has['w'];
     take_arguments(o, argv + optind + 1, argc - optind - 1);
+    o->program_n = (int)hs_min(words_n, o->args_n);
     if (g.password_file != NULL)
         read_password(o, g.password_file);
     note_connection(&g, o->remote.socket_path);

@@ -1,4 +1,4 @@
-/* program.c - starts the programs of the commands watch and answer. */
+/* program.c - starts the programs of the commands watch, events and answer. */
 #include "program.h"
 
 #include "output.h"
@@ -9,6 +9,7 @@
 #include <spawn.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 void program_prepare(void)
@@ -41,4 +42,39 @@ int program_start(pid_t *pid, char **argv, const char *input, size_t n, int outp
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&files);
     return err;
+}
+
+static sigset_t waited_signals(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    sigaddset(&set, SIGCHLD);
+    return set;
+}
+
+/* Returns the exit status. A signal to stop is passed on, and ends this process after the run. */
+static int await_handler(pid_t pid, const sigset_t *signals)
+{
+    int status = 0, stop = 0;
+    while (waitpid(pid, &status, WNOHANG) == 0) {
+        int received = sigwaitinfo(signals, NULL);
+        if (received == SIGINT || received == SIGTERM)
+            kill(pid, stop = received);
+    }
+    if (stop != 0)
+        raise(stop);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+int program_run(char **argv, const char *input)
+{
+    sigset_t signals = waited_signals();
+    pid_t pid;
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    int err = program_start(&pid, argv, input, strlen(input), STDOUT_FILENO);
+    int status = err != 0 ? -err : await_handler(pid, &signals);
+    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    return status;
 }

@@ -9,5 +9,7 @@
 void program_prepare(void);
 /* The program reads `input`, and writes to the descriptor `output`. Returns 0, or an errno. */
 int program_start(pid_t *pid, char **argv, const char *input, size_t n, int output);
+/* Runs a program to its end. Returns its exit status, or a negative errno if it did not start. */
+int program_run(char **argv, const char *input);
 
 #endif

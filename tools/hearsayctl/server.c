@@ -48,7 +48,7 @@ static int connect_to(struct server *s, const struct options *o, const char *hos
     return hs_remote_open(&s->remote, &conf);
 }
 
-int server_connect(struct server *s, const struct options *o, const struct entry *e)
+int server_connect(struct server *s, const struct options *o, const struct entry_point *e)
 {
     return connect_to(s, o, o->remote.socket_path == NULL ? e->host : NULL, e->port);
 }
@@ -57,7 +57,7 @@ static void connect_to_entry(struct server *s, const struct options *o)
 {
     char errors[1024] = "";
     int err = 0;
-    for (const struct entry *e = o->entries; e < o->entries + o->entries_n; e++) {
+    for (const struct entry_point *e = o->entries; e < o->entries + o->entries_n; e++) {
         size_t n = strlen(errors);
         err = server_connect(s, o, e);
         if (err == 0)

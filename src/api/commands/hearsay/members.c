@@ -88,9 +88,10 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
                        bool has_list)
 {
     char address[HS_ENDPOINT_TEXT_LEN];
+    bool has_zone = n->zone != NULL && n->zone[0] != '\0';
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
     hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list + (size_t)is_unstable(n) +
-                         (size_t)n->is_restarting);
+                         (size_t)n->is_restarting + (size_t)has_zone);
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     report_text(out, "name", n->nodename);
@@ -108,6 +109,8 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
         report_number(out, "unstable", 1);
     if (n->is_restarting)
         report_number(out, "restarting", 1);
+    if (has_zone)
+        report_text(out, "zone", n->zone);
 }
 
 static size_t count(const struct hs_topo *t, const struct filters *f)
