@@ -5,7 +5,10 @@
  */
 #include "hearsay/base.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct {
     int n;
@@ -34,8 +37,10 @@ char **hs_arguments_copy(int argc, char **argv)
     arguments.shown = argv;
     arguments.copy = hs_alloc(((size_t)argc + 1) * sizeof(char *));
     arguments.text = hs_alloc(size);
-    HS_ASSERT(arguments.copy != NULL);
-    HS_ASSERT(arguments.text != NULL);
+    if (arguments.copy == NULL || arguments.text == NULL) {
+        fprintf(stderr, "%s: no memory for the command line\n", program_invocation_short_name);
+        _exit(2); /* each program's status for a refused start */
+    }
     char *to = arguments.text;
     for (int i = 0; i < argc; to += strlen(to) + 1, i++)
         arguments.copy[i] = memcpy(to, argv[i], strlen(argv[i]) + 1);
