@@ -224,49 +224,32 @@ class Files(ConsulCase):
         for _ in lib.during(6, pause_s=0.5):
             self.assertEqual(path.read_text(), saved)
 
-    @unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
-    def test_the_downtime_after_a_crash_decides_although_the_file_is_old(self):
-        clock = Preload("clock_skip")
-        self.addCleanup(clock.close)
+    def crash_and_hang(self, age_s, *options):
+        """Returns the restarted member, whose service now accepts probes and never answers."""
         web = self.web(1)
-        node = self.node("--fleet", "one", "--fleet-restart-grace", "60s", "--service", "web", 8080,
-                         f"http://{host(1)}:8080/", "timeout=10m", "interval=10m", env=clock.env)
-        node.start()
-        descriptors = pathlib.Path(f"/proc/{node.process.pid}/fd")
-        copy = next(path for fd in descriptors.iterdir()
-                    if (path := fd.resolve()).name.startswith("hearsay-results-"))
-        file = pathlib.Path(node.dir, "nodes.conf.results")
-        self.wait(file.exists)
-        skipped_to_ms = int(file.read_text().split()[3]) + 200_000
-        copy.write_bytes(b"")  # an earlier directory may have had the same inode
-        clock.tell(200)
-        self.wait(lambda: (text := copy.read_bytes()[8:]) and int(text.split()[3]) >= skipped_to_ms)
-        node.kill()
-        web.stop()
-        self.enterContext(socket.create_server((host(1), 8080)))  # accepts, and never answers
-        node.start()
-        self.wait(lambda: instances(node))
-        for _ in lib.during(1, pause_s=0.1):
-            self.assertEqual(instances(node), {"web:8080": "passing"})
-        node.kill()
-        clock.tell(200 + 66)
-        node.start()
-        self.assertEqual(self.wait(lambda: instances(node)), {"web:8080": "not checked yet"})
-
-    def test_a_hung_service_does_not_stay_listed_after_a_downtime_of_unknown_length(self):
-        web = self.web(1)
-        node = self.agent(1, "--service", "web", 8080, "/", "timeout=10m", "interval=10m")
+        node = self.agent(1, "--service", "web", 8080, "/", "interval=10m", *options)
         self.resolves(node, 1)
         path = pathlib.Path(node.dir, "nodes.conf.results")
         self.wait(path.exists)
         node.stop(signal.SIGKILL)
         web.stop()
-        self.enterContext(socket.create_server((host(1), 8080)))  # accepts, and never answers
+        server = self.enterContext(socket.create_server((host(1), 8080)))
         words = path.read_text().split(" ")
-        words[3:5] = (str(int(clock_ms) - 30_000) for clock_ms in words[3:5])
+        words[3:5] = (str(int(clock_ms) - age_s * 1000) for clock_ms in words[3:5])
         path.write_text(" ".join(words))
         self.ready(node.start())
+        return node, server
+
+    def test_after_a_crash_a_result_holds_until_the_first_probe_has_ended(self):
+        node, server = self.crash_and_hang(30, "timeout=10m", "fall=5")
+        for _ in lib.during(1, pause_s=0.1):
+            self.assertEqual(instances(node), {"web:8080": "passing"})
+        server.close()
         self.becomes(lambda: node.api.health("web"), {"web": ["passing", "critical"]})
+
+    def test_after_a_crash_a_result_is_dropped_once_its_renewal_is_overdue(self):
+        node, _ = self.crash_and_hang(400, "timeout=10m")
+        self.assertEqual(self.wait(lambda: instances(node)), {"web:8080": "not checked yet"})
 
     def test_the_ports_close_while_a_save_hangs(self):
         node = self.registered()

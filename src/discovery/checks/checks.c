@@ -43,7 +43,6 @@ void hs_checks_destroy(struct hs_checks *k)
         return;
     drop_checks(k, k->v, k->n);
     transfers_fini(&k->transfers);
-    results_copy_close(k->results.copy_fd);
     hs_definitions_drop(k->announcements[0].definitions);
     hs_definitions_drop(k->announcements[1].definitions);
     hs_definitions_drop(k->all);
@@ -279,7 +278,7 @@ void hs_checks_run(struct hs_checks *k)
         if (k->must_announce)
             announce(k);
         int64_t save_at = hs_min(hs_registry_save(k->registry, hs_clock().mono.ms),
-                                 results_save(k, hs_clock().mono.ms));
+                                 hs_saved_file_step(&k->results.file, hs_clock().mono.ms));
         wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms, save_at);
         int64_t now = hs_clock().mono.ms;
         if (atomic_exchange(&k->has_moved, false))

@@ -154,10 +154,8 @@ struct check {
     struct probe probe;
     bool is_starved;                         /* the last run lacked descriptors or memory */
     bool is_inherited;                       /* the result is that of an earlier process */
-    bool is_doubted;                         /* that result may be older than the grace */
     bool is_flapping;                        /* the log has said so since the check last passed */
     int64_t started_at, next_at, timeout_at; /* mono ms */
-    int64_t lapses_at;  /* mono ms at which a doubted result stops listing the instance, or 0 */
     int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
     int64_t failed_ms;  /* that duration, only on its way to or from the file of results */
 };
@@ -175,10 +173,6 @@ struct results {
     bool may_exist;  /* the file may have a result */
     bool is_dropped; /* a stop that is no restart saves no results */
     struct results_date inherited;
-    int copy_fd;                  /* -1: this node has no copy in shared memory */
-    int64_t copy_at;              /* mono ms of the copy's next renewal; 0 after a save */
-    struct hs_boot_time saved_at; /* when the last save began */
-    uint64_t text_hash;           /* of that save's text */
 };
 
 struct hs_checks {
@@ -220,24 +214,10 @@ size_t results_text_write(struct check *const *all, uint32_t n, struct results_d
 struct results_date results_text_read(const char *text, struct hs_boot_time now, int64_t pause_ms,
                                       struct check *const *all, uint32_t n);
 
-/* ---- results_copy.c ---- */
-
-/* Returns a descriptor, or -1, which only results_copy_write() refuses. Fails in the sandbox. */
-int results_copy_open(const char *stem);
-void results_copy_close(int fd);
-/* Frees the copy's memory. The empty file stays, because the sandbox forbids its removal. */
-void results_copy_discard(int fd);
-/* The copy stands for the file while the file's text has that hash. */
-bool results_copy_write(int fd, uint64_t file_hash, const char *text, size_t n);
-/* Replaces the text of the file by its copy, if the copy stands for that text. */
-void results_copy_read(int fd, char text[RESULTS_TEXT_SIZE]);
-
 /* ---- results.c ---- */
 
 void results_init(struct hs_checks *k);
 void results_restore(struct hs_checks *k, uint32_t pause_ms);
-/* Returns the mono ms of the next call, unless the thread is woken before. */
-int64_t results_save(struct hs_checks *k, int64_t now);
 void results_finish(struct hs_checks *k, bool keeps, hs_mono deadline);
 
 #endif

@@ -1,13 +1,12 @@
 /* results.c - keeps the results of the probes for the next process, so that a quick restart changes
  * no answer. Each change is saved. An unchanged file is renewed rarely, to spare the disk, so its
- * age gives only an upper bound of the time since a crash. A copy in shared memory has the exact
- * time, unless the next process gets a new /dev/shm, as a container of Docker does. */
+ * age gives only an upper bound of the time since a crash. A restored result holds until the first
+ * new probe has ended. */
 #include "checks_int.h"
 
 enum {
     RENEW_MS = 300000, /* a save costs ext4 about 30 KiB, which makes 3 GB a year */
-    COPY_MS = 5000,    /* between two renewals of the copy, and from the last save to the exit */
-    DOUBTED_MS = 250,  /* bridges a start and the first probe of a healthy service */
+    EXIT_MS = 5000, /* from the last save to the exit */
     FILE_MODE = 0600,  /* as the files of the registry */
 };
 
@@ -35,15 +34,10 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     if (k->conf.stem == NULL || hs_file_load(k->results.path, text, sizeof(text) - 1) <= 0)
         return;
     k->results.may_exist = true;
-    results_copy_read(k->results.copy_fd, text);
     k->results.inherited =
-        results_text_read(text, hs_boot_now(), COPY_MS + (int64_t)pause_ms, k->v, k->n);
-    for (uint32_t i = 0; i < k->n; i++) {
-        struct check *c = k->v[i];
-        resume_failure(k, c);
-        if (c->is_doubted && !hs_services_is_critical(c->damping.announced))
-            c->lapses_at = hs_clock().mono.ms + DOUBTED_MS;
-    }
+        results_text_read(text, hs_boot_now(), EXIT_MS + (int64_t)pause_ms, k->v, k->n);
+    for (uint32_t i = 0; i < k->n; i++)
+        resume_failure(k, k->v[i]);
 }
 
 static void end_save(void *checks, int err)
@@ -55,7 +49,6 @@ static void end_save(void *checks, int err)
                "missing until its first probe.",
                k->results.path, strerror(-err));
     k->results.may_exist |= err != 0;
-    k->results.copy_at = 0;
 }
 
 /* An inherited result keeps its age, or repeated restarts could renew it for ever. */
@@ -77,8 +70,6 @@ static bool write_text(void *checks, struct hs_buffer *out)
     size_t len = results_text_write(k->v, r->is_dropped ? 0 : k->n, date_of_results(k, own), text);
     bool is_needed = len > 0 || r->may_exist;
     hs_buffer_put(out, text, len);
-    r->saved_at = own.at;
-    r->text_hash = hs_hash(text, len);
     r->may_exist = len > 0;
     if (is_needed)
         hs_saved_file_mark(&r->file, hs_clock().mono.ms + RENEW_MS);
@@ -88,10 +79,8 @@ static bool write_text(void *checks, struct hs_buffer *out)
 void results_init(struct hs_checks *k)
 {
     struct results *r = &k->results;
-    r->copy_fd = -1;
     if (k->conf.stem == NULL)
         return;
-    r->copy_fd = results_copy_open(k->conf.stem);
     snprintf(r->path, sizeof(r->path), "%s.results", k->conf.stem);
     r->file = (struct hs_saved_file){
         .path = r->path,
@@ -104,30 +93,6 @@ void results_init(struct hs_checks *k)
     hs_saved_file_mark(&r->file, 0);
 }
 
-/* Returns the mono ms of the next renewal. Until a running save has ended, the file's text is
- * unknown. The first copy after a save has the time of that save. */
-static int64_t renew_copy(struct hs_checks *k, int64_t now)
-{
-    struct results *r = &k->results;
-    char text[RESULTS_TEXT_SIZE];
-    if (r->copy_fd < 0 || r->file.save != NULL || !r->may_exist || r->file.error != 0)
-        return INT64_MAX;
-    if (now >= r->copy_at) {
-        struct results_date own = {.at = r->copy_at == 0 ? r->saved_at : hs_boot_now()};
-        size_t len = results_text_write(k->v, k->n, date_of_results(k, own), text);
-        if (!results_copy_write(r->copy_fd, r->text_hash, text, len))
-            hs_log(HS_LOG_VERBOSE, "Cannot copy the check results to /dev/shm, which may be full.");
-        r->copy_at = now + COPY_MS;
-    }
-    return r->copy_at;
-}
-
-int64_t results_save(struct hs_checks *k, int64_t now)
-{
-    int64_t at = hs_saved_file_step(&k->results.file, now);
-    return hs_min(at, renew_copy(k, now));
-}
-
 void results_finish(struct hs_checks *k, bool keeps, hs_mono deadline)
 {
     struct results *r = &k->results;
@@ -136,5 +101,4 @@ void results_finish(struct hs_checks *k, bool keeps, hs_mono deadline)
     r->is_dropped = !keeps;
     hs_saved_file_mark(&r->file, 0);
     hs_saved_file_finish(&r->file, deadline);
-    results_copy_discard(r->copy_fd);
 }

@@ -100,10 +100,8 @@ static void read_result(const char *p, struct check *const *all, uint32_t n)
 static void doubt(struct check *const *all, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++)
-        if (all[i]->is_inherited && !all[i]->damping.is_damped) {
+        if (all[i]->is_inherited && !all[i]->damping.is_damped)
             all[i]->damping.successes = all[i]->damping.failures = 0;
-            all[i]->is_doubted = true;
-        }
 }
 
 struct results_date results_text_read(const char *text, struct hs_boot_time now, int64_t pause_ms,

@@ -101,7 +101,6 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
     c->is_starved = result == HS_CHECK_NO_RESOURCES;
     if (c->is_inherited && !c->is_starved) {
         c->is_inherited = false;
-        c->lapses_at = 0;
         hs_saved_file_mark(&k->results.file, 0);
     }
     bool shows_name = is_unsent && !damping_keeps(&c->damping);
@@ -155,15 +154,6 @@ static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
                        d->port);
 }
 
-/* A service that has hung since a crash must not stay listed until its first probe times out. */
-static void end_doubted_result(struct hs_checks *k, struct check *c)
-{
-    c->damping = (struct damping){.announced = HS_CHECK_PENDING};
-    c->is_inherited = false;
-    c->lapses_at = 0;
-    k->must_announce = true;
-}
-
 void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now)
 {
     uint16_t result = CHECK_RUNS;
@@ -186,14 +176,11 @@ void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64
     }
     if (result != CHECK_RUNS)
         end_probe(k, c, result, now);
-    if (c->lapses_at != 0 && now >= c->lapses_at)
-        end_doubted_result(k, c);
 }
 
 int64_t schedule_next_at(const struct check *c)
 {
     if (c->ttl_ms != 0)
         return hs_min(c->next_at, deadline_of(c));
-    int64_t at = c->probe.state == PROBE_IDLE ? c->next_at : c->timeout_at;
-    return c->lapses_at != 0 ? hs_min(at, c->lapses_at) : at;
+    return c->probe.state == PROBE_IDLE ? c->next_at : c->timeout_at;
 }
