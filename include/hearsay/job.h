@@ -24,6 +24,7 @@ struct hs_job {
 
     atomic_int holders;
     atomic_bool is_done;
+    struct hs_job *next; /* in a worker's queue */
 };
 
 /* Returns 0, or a negative errno after freeing the job. */
@@ -33,5 +34,16 @@ bool hs_job_is_done(const struct hs_job *j);
 void hs_job_mute(struct hs_job *j);
 /* Frees the job, now or when its thread ends. NULL is allowed. */
 void hs_job_release(struct hs_job *j);
+
+/* A standing thread, for jobs that must also run while the process can get no further thread. */
+struct hs_worker;
+
+/* `name` is as in a job. Returns NULL without memory or a thread. */
+struct hs_worker *hs_worker_create(const char *name);
+/* A job gets its own thread only while the worker is busy, because the worker's job may hang. If
+ * there is no such thread, the job waits for the worker. The caller bounds that queue. */
+void hs_worker_start(struct hs_worker *w, struct hs_job *j);
+/* Does not wait. The thread ends after its last job. NULL is allowed. */
+void hs_worker_release(struct hs_worker *w);
 
 #endif

@@ -19,7 +19,6 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
     }
     k->conf = *conf;
     results_init(k);
-    k->transfers.wake_fd = k->wake.fd;
     k->registry = hs_registry_create(
         &(struct hs_registry_conf){&k->wake, conf->progress, conf->replaces_on_reuse});
     if (k->registry != NULL)
@@ -268,6 +267,13 @@ bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms)
     results_restore(k, pause_ms);
     announce(k);
     return !k->must_announce && k->all->n > 0;
+}
+
+bool hs_checks_start_resolver(struct hs_checks *k)
+{
+    if (k->transfers.lookups == NULL)
+        k->transfers.lookups = lookups_create(k->wake.fd);
+    return k->transfers.lookups != NULL;
 }
 
 void hs_checks_run(struct hs_checks *k)

@@ -46,9 +46,10 @@ enum { CHECK_UNSENT = CHECK_RUNS - 1 };
 struct lookups;
 struct lookup;
 
-/* Joins the running look-up of that name, or begins one, which adds 1 to the eventfd when it ends.
- * Creates *all if it is NULL. Returns NULL if resources are short. */
-struct lookup *lookups_join(struct lookups **all, const char *name, int wake_fd);
+/* Each look-up adds 1 to the eventfd when it ends. Returns NULL without memory or a thread. */
+struct lookups *lookups_create(int wake_fd);
+/* Joins the running look-up of that name, or begins one. Returns NULL if memory is short. */
+struct lookup *lookups_join(struct lookups *all, const char *name);
 /* CHECK_RUNS, a failure, or HS_CHECK_PASSED with a list of addresses for CURLOPT_RESOLVE. */
 uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses);
 void lookups_leave(struct lookup *l);
@@ -66,12 +67,11 @@ uint16_t grpc_result(long status, const uint8_t *body, size_t n);
 
 /* ---- probe.c, transfer.c and request.c: one run of a check ---- */
 
-/* The transfers of libcurl. Starts zeroed, and costs nothing before the first transfer. */
+/* The transfers of libcurl. libcurl costs nothing before the first transfer. */
 struct transfers {
     bool has_closed; /* libcurl has closed a socket in its last call */
     void *multi;
     struct lookups *lookups;
-    int wake_fd;
 };
 
 enum probe_state {

@@ -2,7 +2,8 @@
  *
  * getaddrinfo() cannot be cancelled, and may outlast many probes. Later probes therefore join a
  * running look-up, and nothing ever waits for its thread. A name keeps its last
- * addresses, which stand in only while the resolver gives no answer.
+ * addresses, which stand in only while the resolver gives no answer. A standing thread serves the
+ * look-ups, because a sick application can use up its user's threads.
  */
 #include "checks_int.h"
 
@@ -29,14 +30,32 @@ struct lookup {
     struct query *answered; /* the last query with addresses before `latest`, or NULL */
 };
 
+#define THREAD_NAME "hs-check-name"
+
 struct lookups {
+    struct hs_worker *worker;
+    int wake_fd;
     uint32_t n;
     struct lookup v[LOOKUPS_MAX];
 };
 
+struct lookups *lookups_create(int wake_fd)
+{
+    struct lookups *all = hs_alloc(sizeof(*all));
+    if (all == NULL || (all->worker = hs_worker_create(THREAD_NAME)) == NULL) {
+        hs_free(all);
+        return NULL;
+    }
+    all->wake_fd = wake_fd;
+    return all;
+}
+
 void lookups_destroy(struct lookups *all)
 {
-    for (uint32_t i = 0; all != NULL && i < all->n; i++) {
+    if (all == NULL)
+        return;
+    hs_worker_release(all->worker);
+    for (uint32_t i = 0; i < all->n; i++) {
         hs_job_release((struct hs_job *)all->v[i].latest);
         hs_job_release((struct hs_job *)all->v[i].answered);
     }
@@ -79,17 +98,16 @@ static void replace(struct query **place, struct query *q)
     *place = q;
 }
 
-static bool begin(struct lookup *l, const char *name, int wake_fd)
+static bool begin(struct lookups *all, struct lookup *l, const char *name)
 {
     struct query *q = hs_alloc(sizeof(*q)), *old = l->latest;
     if (q == NULL)
         return false;
     q->job = (struct hs_job){
-        .name = "hs-check-name", .run = resolve, .notify = wake, .fini = free_addresses};
-    q->wake_fd = wake_fd;
+        .name = THREAD_NAME, .run = resolve, .notify = wake, .fini = free_addresses};
+    q->wake_fd = all->wake_fd;
     snprintf(q->name, sizeof(q->name), "%s", name);
-    if (hs_job_start(&q->job) != 0)
-        return false;
+    hs_worker_start(all->worker, &q->job);
     if (old == NULL || strcasecmp(old->name, name) != 0 || old->result == HS_CHECK_UNRESOLVED) {
         replace(&l->answered, NULL);
     } else if (old->result == HS_CHECK_PASSED) {
@@ -101,24 +119,22 @@ static bool begin(struct lookup *l, const char *name, int wake_fd)
     return true;
 }
 
-struct lookup *lookups_join(struct lookups **all, const char *name, int wake_fd)
+struct lookup *lookups_join(struct lookups *all, const char *name)
 {
     struct lookup *unused = NULL;
-    if (*all == NULL && (*all = hs_alloc(sizeof(**all))) == NULL)
-        return NULL;
-    for (struct lookup *l = (*all)->v; l < (*all)->v + (*all)->n; l++) {
+    for (struct lookup *l = all->v; l < all->v + all->n; l++) {
         bool is_idle = l->probes_n == 0 && hs_job_is_done(&l->latest->job);
         if (strcasecmp(l->latest->name, name) == 0) {
             if (is_idle)
-                return begin(l, name, wake_fd) ? l : NULL;
+                return begin(all, l, name) ? l : NULL;
             l->probes_n++;
             return l;
         }
         unused = is_idle ? l : unused;
     }
-    if ((*all)->n < LOOKUPS_MAX)
-        return begin(&(*all)->v[(*all)->n], name, wake_fd) ? &(*all)->v[(*all)->n++] : NULL;
-    return unused != NULL && begin(unused, name, wake_fd) ? unused : NULL;
+    if (all->n < LOOKUPS_MAX)
+        return begin(all, &all->v[all->n], name) ? &all->v[all->n++] : NULL;
+    return unused != NULL && begin(all, unused, name) ? unused : NULL;
 }
 
 uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses)

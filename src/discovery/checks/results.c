@@ -6,7 +6,7 @@
 
 enum {
     RENEW_MS = 300000, /* a save costs ext4 about 30 KiB, which makes 3 GB a year */
-    EXIT_MS = 5000, /* from the last save to the exit */
+    EXIT_MS = 5000,    /* from the last save to the exit */
     FILE_MODE = 0600,  /* as the files of the registry */
 };
 

@@ -63,7 +63,7 @@ static uint16_t begin_request(struct probe *p, struct transfers *all, struct hs_
     if (!needs_lookup(p->host))
         return send_request(p, all, check, NULL);
     p->state = PROBE_RESOLVING;
-    p->lookup = lookups_join(&all->lookups, p->host, all->wake_fd);
+    p->lookup = lookups_join(all->lookups, p->host);
     return p->lookup != NULL ? CHECK_RUNS : HS_CHECK_NO_RESOURCES;
 }
 

@@ -6,6 +6,7 @@
 #include "hearsay/job.h"
 #include "hearsay/lookup.h"
 
+#include <pthread.h>
 #include <semaphore.h>
 #include <unistd.h>
 
@@ -62,6 +63,45 @@ START_TEST(the_result_lasts_until_the_release)
     ck_assert_int_eq(sem_trywait(&freed), -1);
     hs_job_release(&s->job);
     sem_wait(&freed);
+}
+END_TEST
+
+static struct sum *give(struct hs_worker *w, int input)
+{
+    struct sum *s = hs_alloc(sizeof(*s));
+    s->job = (struct hs_job){.name = "sum", .run = run, .notify = notify, .fini = fini};
+    s->input = input;
+    hs_worker_start(w, &s->job);
+    return s;
+}
+
+/* No address space has room for such a stack, which also stops a privileged process. */
+static void forbid_threads(void)
+{
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, SIZE_MAX / 4);
+    pthread_setattr_default_np(&attributes);
+    pthread_attr_destroy(&attributes);
+    ck_assert_ptr_null(hs_worker_create("refused"));
+}
+
+START_TEST(a_worker_runs_every_job_with_or_without_further_threads)
+{
+    struct hs_worker *w = hs_worker_create("worker");
+    if (_i == 1)
+        forbid_threads();
+    struct sum *sums[] = {give(w, 0), give(w, 1), give(w, 2)};
+    hs_worker_release(w);
+    for (int i = 0; i < 3; i++)
+        sem_post(&may_run);
+    for (int i = 0; i < 3; i++)
+        sem_wait(&notified);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_int_eq(sums[i]->result, i + 1);
+        hs_job_release(&sums[i]->job);
+        sem_wait(&freed);
+    }
 }
 END_TEST
 
@@ -126,6 +166,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_checked_fixture(t, setup, NULL);
     tcase_add_test(t, the_result_lasts_until_the_release);
+    tcase_add_loop_test(t, a_worker_runs_every_job_with_or_without_further_threads, 0, 2);
     tcase_add_test(t, a_muted_job_ends_without_a_notification);
     tcase_add_test(t, an_abandoned_job_is_freed_once_and_notifies_nobody_later);
     tcase_add_loop_test(t, a_look_up_is_collected_once, 0, (int)(sizeof(names) / sizeof(names[0])));

@@ -32,6 +32,8 @@ struct hs_registry *hs_checks_registry(struct hs_checks *k);
 /* Before the thread runs: announces the registry's instances, with the results of a previous
  * process that ended at most `pause_ms` ago. Blocks. Returns whether there are instances. */
 bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms);
+/* Must succeed before hs_checks_run(). Starts the thread that resolves host names. */
+bool hs_checks_start_resolver(struct hs_checks *k);
 void hs_checks_run(struct hs_checks *k);
 /* Call before a stop closes any port, because a check can depend on this process. Any thread. */
 void hs_checks_ignore_probes(struct hs_checks *k);
