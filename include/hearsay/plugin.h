@@ -34,6 +34,7 @@ enum hs_stop_step {
 
 struct hs_plugin_needs {
     uint32_t readers; /* of the snapshots: one for each thread that reads them */
+    uint32_t threads; /* that serve ports and checks, for the limit of address space */
     uint32_t fds, fds_per_peer;
     uint32_t optional_fds; /* the server lowers no setting for these */
 };

@@ -56,6 +56,8 @@ struct hs_server {
     struct hs_wake *on_snapshot; /* posted instead of hs_events_wake() */
     struct hs_wake *on_change;   /* posted for each snapshot with a change */
     bool has_instances;          /* the node is not ready until the owner has taken them */
+    /* Tags from a plug-in's files; a reload may change them. The configuration's tags win. */
+    char tags[HS_TAGS_SIZE];
 };
 
 /* Reserves n consecutive readers of those in hs_plugin_needs, and returns the first. */

@@ -8,6 +8,9 @@
  */
 #include "base_int.h"
 
+#include "hearsay/retry.h"
+
+#include <errno.h>
 #include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
@@ -156,8 +159,10 @@ static void *alloc(size_t n, size_t map_from, bool zeroes)
     if (n > PTRDIFF_MAX - 2 * (size_t)LINE)
         return NULL;
     struct block *head = take(n + LINE, map_from, zeroes, &b);
-    if (head == NULL)
+    if (head == NULL) {
+        hs_retry_note("grow the heap", ENOMEM);
         return NULL;
+    }
     *head = b;
     return head + 1;
 }

@@ -48,6 +48,8 @@ static const char *advice(int error)
 {
     if (error == EMFILE || error == ENFILE)
         return "; raise the limit of open files";
+    if (error == ENOMEM)
+        return "; check the limits of memory";
     return error == EPERM || error == ENOSYS ? "; check the seccomp profile or SystemCallFilter"
                                              : "";
 }

@@ -195,6 +195,11 @@ uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes);
 /* What the limit of open files leaves for plug-ins goes to d->server. */
 void daemon_count_optional_fds(struct daemon *d);
 void daemon_write_pidfile(struct daemon *d);
+
+/* process/memory_limits.c */
+int daemon_check_stack(const struct daemon *d);
+/* Call after the tables are built, and before the threads start. */
+int daemon_check_address_space(const struct daemon *d);
 /* Tells whoever waits for our start how it went. */
 void daemon_report(struct daemon *d, int code);
 

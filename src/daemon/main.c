@@ -128,6 +128,8 @@ int main(int argc, char **argv)
 {
     static struct daemon d = {.parent_fd = -1, .own_log_from = -1};
     int code = DAEMON_OK;
+    if (daemon_check_stack(&d) != DAEMON_OK)
+        return DAEMON_REFUSED;
     d.argc = argc;
     d.argv = hs_arguments_copy(argc, argv);
     hs_conf_hide_secrets(argc, d.argv);
@@ -144,6 +146,8 @@ int main(int argc, char **argv)
         code = daemon_build(&d);
     if (code == DAEMON_OK)
         code = daemon_plugins_start(&d, HS_START_LOAD);
+    if (code == DAEMON_OK)
+        code = daemon_check_address_space(&d);
     if (code == DAEMON_OK)
         return serve(&d);
     daemon_sockets_abandon(&d);

@@ -75,7 +75,6 @@ static int open_store(struct daemon *d)
                            ". Raise cluster-nodes-max.",
                            d->conf.dir, d->conf.cluster_config_file, d->boot->nodes_n,
                            d->conf.nodes_max);
-    hs_store_configure_tags(d->store, d->boot, d->conf.announce_tags);
     return DAEMON_OK;
 }
 
@@ -222,6 +221,9 @@ static int open_plugins(struct daemon *d)
 
 static int build_owner(struct daemon *d)
 {
+    memcpy(d->configured_tags, d->server.tags, HS_TAGS_SIZE);
+    hs_tags_put_all(d->configured_tags, d->conf.announce_tags); /* the plug-in has left room */
+    hs_store_configure_tags(d->store, d->boot, d->configured_tags);
     struct hs_owner_conf conf = {
         .conf = d->conf,
         .core =

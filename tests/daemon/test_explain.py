@@ -154,13 +154,13 @@ class Explain(lib.Case):
                        "16", "--metrics-port", "9379")
         self.assertLessEqual(number("memory to provision", text), number("worst case", text))
 
-    def test_the_open_files_are_the_lowest_limit_that_lowers_no_setting(self):
+    def test_the_open_files_are_the_lowest_limit_that_refuses_no_client(self):
         options = ("--fleet", "test", "--dns-port", str(lib.free_port()), "--maxclients", "100",
                    "--cluster-nodes-max", "100")
         files = int(number(r"\(ulimit -n\)", explain("--nodes", "50", *options)))
-        for limit, clients in (files, "100"), (files - 1, "99"):
+        for limit, is_short in (files, False), (files - 1, True):
             node = self.keep(Node(*options, preexec_fn=limit_files(limit)))
-            self.assertEqual(node.start().call("CONFIG", "GET", "maxclients")[1], clients)
+            self.assertEqual("limit of open files" in node.start().read_log(), is_short)
             node.stop()
 
     def zone_bytes_per_s(self, steps):

@@ -252,7 +252,6 @@ class DefinitionFiles(ConsulCase):
         self.becomes(lambda: node.api.health("web"), {"web": [UP, DOWN, UP]})
         self.assertEqual(node.api.get("catalog/services"), services)
         self.assertEqual(node.api.health("db"), {"db": [UP, DOWN]})
-        self.assertIn("old.hcl is not loaded", node.read_log())
         node.api.put("check/pass/service:web:1")
 
         (folder / "new.json").write_text('{"service": {"name": "new"}}')
@@ -271,7 +270,7 @@ class DefinitionFiles(ConsulCase):
         (folder / "b.json").write_text(" " * 2 ** 20 + "{}")
         (folder / "c.json").write_text('{"service": {"name": "line"}}')
         for name in "d\x1b[2J.json", "e\x1b[2J.hcl":
-            (folder / name).write_text("[")
+            (folder / name).write_text("service {")
         for mode in [], ["--check-config"]:
             done = subprocess.run([HEARSAYD, "--dir", self.folder(), "--bind", host(1), *mode,
                                    "--service", "line", "1", "--consul-service-dir", folder],
@@ -281,6 +280,38 @@ class DefinitionFiles(ConsulCase):
                          "c.json: service 'line': two instances", "d?[2J.json", "e?[2J.hcl"):
                 self.assertIn(text, done.stdout + done.stderr)
             self.assertNotIn("secret", done.stdout + done.stderr)
+
+    def test_nothing_is_dropped_silently(self):
+        folder = self.folder()
+        for name in "a.json", "b.json":
+            (folder / name).write_text(json.dumps({
+                "node_meta": {"env": name, "rack": "r1"}, "watches": [], "encrypt": "secret"}))
+        (folder / "agent.hcl").write_text('data_dir = "/opt/consul"\n# service {}\n')
+
+        def check_config():
+            return subprocess.run([HEARSAYD, "--check-config", "--consul-service-dir", folder],
+                                  cwd=self.folder(), capture_output=True, timeout=60,
+                                  check=False).returncode
+        self.assertEqual(check_config(), 0)
+        node = self.agent(1, "--consul-service-dir", folder, "--tag", "rack=r2")
+        self.assertEqual(node.api.get("agent/self")["Meta"], {"env": "b.json", "rack": "r2"})
+
+        def reload_and_expect(meta, is_skipped):
+            node.process.send_signal(signal.SIGHUP)
+            self.becomes(lambda: (node.api.get("agent/self")["Meta"],
+                                  "definition-skipped" in str(node.call("HEARSAY", "STATUS"))),
+                         ({**meta, "rack": "r2"}, is_skipped))
+            self.assertEqual(check_config(), int(is_skipped))
+        (folder / "api.hcl").write_text('service {\n  name = "api"\n}\n')
+        reload_and_expect({"env": "b.json"}, True)
+        (folder / "api.hcl").unlink()
+        (folder / "b.json").unlink()
+        reload_and_expect({"env": "a.json"}, False)
+        (folder / "a.json").write_text(json.dumps({"node_meta": {"long": "x" * 512}}))
+        reload_and_expect({}, True)
+        for key in "watches", "encrypt", "data_dir", "rack":
+            self.assertEqual(node.read_log().count(f"'{key}' is ignored"), 1, key)
+        self.assertNotIn("secret", node.read_log())
 
     def test_a_directory_has_at_most_1024_files(self):
         folder = self.folder()

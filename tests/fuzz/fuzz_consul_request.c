@@ -44,14 +44,29 @@ static bool drain(void *topo, bool is_drained)
     return true;
 }
 
+static void note(void *ctx, enum hs_consul_finding kind, const char *key, const char *sentence)
+{
+    (void)ctx;
+    HS_ASSERT(kind == HS_CONSUL_IGNORED || key[0] == '\0');
+    HS_ASSERT(strchr(sentence, '\n') == NULL);
+}
+
+static const char *refuse_meta(void *ctx, const char *key, const char *value)
+{
+    (void)ctx;
+    return strcmp(key, value) == 0 ? NULL : "they differ";
+}
+
 static void load_as_file(struct hs_registry *registry, const uint8_t *data, size_t n)
 {
     static struct hs_conf_services services = {.interval_ms = 1000};
+    const struct dir_file file = {"file", &(struct hs_consul_dir_report){note, refuse_meta, NULL}};
     struct refusal r = {0};
+    foreign_file_scan(&file, (const char *)data, n);
     hs_fields_clear(&services.fields);
-    if (service_dir_parse((const char *)data, n, PASS_INSTANCES, &services.fields, &r)) {
+    if (service_dir_parse(&file, (const char *)data, n, PASS_INSTANCES, &services.fields, &r)) {
         HS_ASSERT(hs_definitions_check_buffer(&services.fields) == NULL);
-        if (service_dir_parse((const char *)data, n, PASS_CHECKS, &services.fields, &r))
+        if (service_dir_parse(&file, (const char *)data, n, PASS_CHECKS, &services.fields, &r))
             hs_registry_configure(registry, &services.fields, services.interval_ms);
     }
     HS_ASSERT((r.status == 0) == (r.why[0] == '\0'));

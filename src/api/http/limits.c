@@ -5,6 +5,7 @@
  */
 #include "server.h"
 
+#include "hearsay/descriptors.h"
 #include "hearsay/url_limit.h"
 
 #include <arpa/inet.h>
@@ -161,11 +162,11 @@ void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
             *p = l->peers[--l->peers_n];
         return;
     }
-    hs_socket_limit_client(
-        MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd);
+    int fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    hs_socket_limit_client(fd);
     if (connections_of(l, &address) >= OPEN_PER_ADDRESS)
         displace(l, &address);
-    if (l->peers_n >= OPEN_MAX)
+    if (l->peers_n >= OPEN_MAX || !hs_descriptors_admit(fd, l->peers_n))
         displace(l, NULL);
     HS_ASSERT(l->peers_n < CONNECTIONS_MAX);
     l->peers[l->peers_n++] =

@@ -49,7 +49,6 @@ static int load(struct daemon *d, int argc, char **argv)
     }
     hs_conf_copy(&d->started, &d->conf);
     d->conf.start = (struct hs_conf_start){&d->started, &d->loaded};
-    memcpy(d->configured_tags, d->conf.announce_tags, sizeof(d->configured_tags));
     if (d->loaded.mode == HS_CONF_HELP || d->loaded.mode == HS_CONF_VERSION)
         return DAEMON_OK;
     /* Before the check, which looks into the directory too: for it a directory

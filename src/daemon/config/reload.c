@@ -55,12 +55,28 @@ static const char *apply_tags(struct daemon *d, char tags[HS_TAGS_SIZE], const c
     return NULL;
 }
 
+static void reload_tags(struct daemon *d, const char *written, struct hs_status_reload *outcome)
+{
+    char tags[HS_TAGS_SIZE], configured[HS_TAGS_SIZE];
+    uint32_t reader = daemon_reader(d, READER_MAIN);
+    const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
+    snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&view->topo->nodes[0]));
+    hs_snapshot_end(d->snapshot, reader);
+    memcpy(configured, d->server.tags, sizeof(configured));
+    enum hs_tags_err err = hs_tags_put_all(configured, written);
+    const char *why = err == HS_TAGS_OK ? apply_tags(d, tags, configured) : hs_tags_err_text(err);
+    if (why != NULL)
+        hs_server_reload_failed(outcome, "The tags stay as they are", why);
+}
+
+/* A plug-in's files can have tags, so the tags come last. */
 static void reload_plugins(struct daemon *d, const struct hs_conf *written,
                            struct hs_status_reload *outcome)
 {
     DAEMON_EACH_PLUGIN (p)
         if (p->reload != NULL)
             p->reload(&d->server, written, outcome);
+    reload_tags(d, (written != NULL ? written : &d->conf)->announce_tags, outcome);
 }
 
 /* The log already has the warnings of the start. */
@@ -77,16 +93,8 @@ static void log_new_warnings(const struct hs_conf_result *old, const struct hs_c
 
 static void apply(struct daemon *d, const struct reload *r, struct hs_status_reload *outcome)
 {
-    char tags[HS_TAGS_SIZE];
-    uint32_t reader = daemon_reader(d, READER_MAIN);
     log_new_warnings(&d->loaded, &r->loaded);
-    const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&view->topo->nodes[0]));
-    hs_snapshot_end(d->snapshot, reader);
     daemon_apply_edits(d, &r->written, &r->loaded, outcome);
-    const char *why = apply_tags(d, tags, r->written.announce_tags);
-    if (why != NULL)
-        hs_server_reload_failed(outcome, "The tags stay as they are", why);
     reload_plugins(d, &r->written, outcome);
 }
 

@@ -1,6 +1,8 @@
 /* environ.c - the process: its directory, terminal, limits and pid file. */
 #include "daemon_int.h"
 
+#include "hearsay/descriptors.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -126,8 +128,8 @@ uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes)
            daemon_plugins_needs(d).optional_fds;
 }
 
-/* The bus and the client port keep what they need. A fleet member has few links, whatever its worst
- * case is, so they keep at most half of what the clients leave. */
+/* A full mesh needs all its links, so the bus and the client port keep their worst case. A fleet
+ * member's ports share the files instead. */
 void daemon_count_optional_fds(struct daemon *d)
 {
     struct rlimit limit = {0};
@@ -135,9 +137,8 @@ void daemon_count_optional_fds(struct daemon *d)
     getrlimit(RLIMIT_NOFILE, &limit);
     d->server.fds_max = limit.rlim_cur;
     d->server.optional_fds = limit.rlim_cur > taken ? limit.rlim_cur - taken : 0;
-    uint64_t unlinked = fds_for(d, 1, d->conf.maxclients);
-    if (hs_conf_is_fleet(&d->conf) && limit.rlim_cur > unlinked + 2 * d->server.optional_fds)
-        d->server.optional_fds = (limit.rlim_cur - unlinked) / 2;
+    if (hs_conf_is_fleet(&d->conf))
+        d->server.optional_fds = UINT32_MAX;
 }
 
 /* The soft limit after asking for need. Only a privileged process may raise the
@@ -184,35 +185,26 @@ static bool share_limit(struct daemon *d, uint64_t limit)
     return true;
 }
 
-/* As in the stock server, clients give way, because they can come again. */
-static int lower_clients(struct daemon *d, uint64_t clients, uint64_t limit)
+/* A fleet member lists members without linking to them, so no setting is lowered. A quarter of the
+ * files stays for links, probes and saves, and the rest goes to whichever port needs them. */
+static int share_in_fleet(const struct daemon *d, uint64_t limit)
 {
-    struct hs_conf *c = &d->conf;
-    if (clients >= c->maxclients)
-        return DAEMON_OK;
-    hs_log(HS_LOG_WARNING,
-           "maxclients lowered from %" PRIu32 " to %" PRIu64 ": the limit of open files is %" PRIu64
-           ", and %" PRIu64 " are needed. Raise 'ulimit -n'.",
-           c->maxclients, clients, limit, fds_for(d, c->nodes_max, c->maxclients));
-    c->maxclients_asked = c->maxclients;
-    c->maxclients = (uint32_t)clients;
-    return DAEMON_OK;
-}
-
-/* A fleet member lists members without linking to them, so its table keeps its size. The clients
- * get at least as much as the links, and as the plug-ins' optional connections. */
-static int share_in_fleet(struct daemon *d, uint64_t limit)
-{
-    enum { SHARES = 3 };
-    uint64_t own = fds_for(d, 1, 0), with_links = fds_for(d, d->conf.nodes_max, 0);
-    uint64_t least = own + (uint64_t)SHARES * CLIENTS_MIN;
+    enum { FDS_MIN = 256 }; /* leaves links a reserve while each port has its few clients */
+    uint64_t least = FDS_MIN + FDS_PER_REACTOR * (d->reactors_n - 1ULL);
+    uint64_t ceiling = limit - (uint64_t)hs_max((int64_t)limit / 4, FDS_MIN / 2);
     if (limit < least)
         return daemon_fail(d, DAEMON_REFUSED,
                            "This member needs at least %" PRIu64 " open files, and the limit is "
                            "%" PRIu64 ". Raise 'ulimit -n' (systemd: LimitNOFILE).",
                            least, limit);
-    uint64_t share = (limit - own) / SHARES;
-    return lower_clients(d, limit > with_links + share ? limit - with_links : share, limit);
+    ceiling = (uint64_t)hs_max((int64_t)ceiling,
+                               (int64_t)limit - (int64_t)fds_for(d, d->conf.nodes_max, 0));
+    hs_descriptors_set_ceiling((int)ceiling);
+    hs_log(HS_LOG_NOTICE,
+           "The limit of open files is %" PRIu64 ", so the ports refuse further clients while "
+           "%" PRIu64 " files are open. Raise 'ulimit -n' if they need more.",
+           limit, ceiling);
+    return DAEMON_OK;
 }
 
 int daemon_raise_fd_limit(struct daemon *d)
@@ -222,10 +214,10 @@ int daemon_raise_fd_limit(struct daemon *d)
     uint64_t limit = raise_limit(fds_at_most(d));
     if (limit < need)
         limit = raise_limit(need);
+    if (hs_conf_is_fleet(c))
+        return limit >= daemon_fds_needed(d, 0) ? DAEMON_OK : share_in_fleet(d, limit);
     if (limit >= need)
         return DAEMON_OK;
-    if (hs_conf_is_fleet(c))
-        return share_in_fleet(d, limit);
     if (!hs_conf_was_set(&d->loaded, "cluster-nodes-max") &&
         limit >= 2 * fds_for(d, NODES_MIN, CLIENTS_MIN) && share_limit(d, limit))
         return DAEMON_OK;
@@ -236,7 +228,16 @@ int daemon_raise_fd_limit(struct daemon *d)
                            ". Raise 'ulimit -n' (systemd: LimitNOFILE), or lower "
                            "cluster-nodes-max.",
                            c->nodes_max, fds_for(d, c->nodes_max, CLIENTS_MIN), limit);
-    return lower_clients(d, limit - fds_for(d, c->nodes_max, 0), limit);
+    /* The size of the cluster was asked for, so clients give way, as in the
+     * stock server: they can come again. */
+    uint32_t clients = (uint32_t)(limit - fds_for(d, c->nodes_max, 0));
+    hs_log(HS_LOG_WARNING,
+           "maxclients lowered from %" PRIu32 " to %" PRIu32 ": the limit of open files is %" PRIu64
+           ", and %" PRIu64 " are needed. Raise 'ulimit -n'.",
+           c->maxclients, clients, limit, need);
+    c->maxclients_asked = c->maxclients;
+    c->maxclients = clients;
+    return DAEMON_OK;
 }
 
 void daemon_write_pidfile(struct daemon *d)

@@ -243,8 +243,14 @@ int check_json_result(const char *status);
 
 /* service_dir.c. Appends the instances in the text of one file, or the checks outside them. */
 enum dir_pass { PASS_INSTANCES, PASS_CHECKS };
-bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
-                       struct refusal *r);
+struct dir_file {
+    const char *path;
+    const struct hs_consul_dir_report *to;
+};
+bool service_dir_parse(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
+                       struct hs_field_buffer *out, struct refusal *r);
+/* foreign_file.c. Reports the keys of a file that is not loaded. */
+void foreign_file_scan(const struct dir_file *f, const char *text, size_t n);
 
 /* ---- the server ---- */
 

@@ -64,7 +64,7 @@ static const char *next_key(const char *keys)
     return keys + (*keys == ' ');
 }
 
-static bool is_among(const char *given, const char *keys)
+bool reader_is_among(const char *given, const char *keys)
 {
     while (*keys != '\0' && !is_key(given, keys))
         keys = next_key(keys);
@@ -93,11 +93,14 @@ void reader_refuse_others(const struct reader *r, json_t *object, const char *im
     for (void *it = json_object_iter(object); it != NULL; it = json_object_iter_next(object, it)) {
         const char *key = json_object_iter_key(it);
         json_t *v = json_object_iter_value(it);
-        bool is_default = is_among(key, "Namespace Partition") && json_is_string(v) &&
+        bool is_default = reader_is_among(key, "Namespace Partition") && json_is_string(v) &&
                           strcmp(json_string_value(v), "default") == 0;
-        if (!is_default && !is_among(key, implemented) && !is_among(key, ignored) &&
-            !reader_is_empty(v))
+        if (is_default || reader_is_among(key, implemented) || reader_is_empty(v))
+            continue;
+        if (!reader_is_among(key, ignored))
             reader_complain(r, key, "is not supported");
+        else if (r->file != NULL)
+            dir_file_ignore(r->file, key);
     }
 }
 

@@ -9,6 +9,7 @@ struct reader {
     struct hs_field_buffer *out;
     struct refusal *refusal;
     bool is_file; /* a definition file, which Consul reads a little differently from a request */
+    const struct dir_file *file; /* learns of the ignored keys; NULL for a request */
 };
 
 /* ---- reader.c ---- */
@@ -19,6 +20,8 @@ const char *reader_syntax_error(json_error_t *error);
 /* The value of a key in any case and with any underscores. NULL if it is missing or null. */
 json_t *reader_find(json_t *object, const char *key);
 bool reader_is_empty(json_t *v);
+/* Compares as reader_find() does. Blanks separate the keys. */
+bool reader_is_among(const char *given, const char *keys);
 /* Refuses two spellings of a key with different values, unless one is empty. Blanks separate the
  * keys. */
 void reader_refuse_twins(const struct reader *r, json_t *object, const char *keys);
@@ -48,5 +51,18 @@ void check_json_put_nested(const struct reader *r, json_t *service, const char *
 void check_json_put(const struct reader *r, json_t *check);
 /* Also checks the limits of all instances in r->out together. */
 void service_json_put(const struct reader *r, json_t *service);
+
+/* ---- dir_file.c ---- */
+
+#define DIR_DEFINITION_KEYS "service services check checks"
+enum { DIR_KEY_SIZE = 65 }; /* a report cuts a longer key */
+
+/* These report the three kinds of enum hs_consul_finding. */
+void dir_file_fail(const struct dir_file *f, const char *why);
+void dir_file_skip(const struct dir_file *f, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+void dir_file_ignore(const struct dir_file *f, const char *key);
+/* Passes node_meta on, and reports the other settings. */
+void dir_file_read_settings(const struct reader *r, json_t *file);
 
 #endif

@@ -49,6 +49,8 @@ enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char
                      : NULL;
     if (r == NULL)
         return MHD_NO;
+    if (status == MHD_HTTP_TOO_MANY_REQUESTS) /* a retry may then get a lower descriptor */
+        MHD_add_response_header(r, "Connection", "close");
     enum MHD_Result queued = MHD_queue_response(c, status, r);
     MHD_destroy_response(r);
     return queued;

@@ -5,6 +5,7 @@
  */
 #include "consul_int.h"
 
+#include "hearsay/descriptors.h"
 #include "hearsay/url_limit.h"
 
 #include <stdlib.h>
@@ -182,7 +183,10 @@ static bool can_answer(const struct hs_consul *s, enum endpoint endpoint,
 /* With an index of 0, the request waits for its topic's rendering instead of a change. */
 static enum MHD_Result block(struct hs_consul *s, struct request *q, int64_t ms, uint64_t index)
 {
-    if (s->waiters_n - s->writers_n >= s->connections_max - HS_CONSUL_SPARE_CONNECTIONS) {
+    uint32_t queries_n = s->waiters_n - s->writers_n;
+    int fd = MHD_get_connection_info(q->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    if (queries_n >= s->connections_max - HS_CONSUL_SPARE_CONNECTIONS ||
+        (index != 0 && !hs_descriptors_admit(fd, queries_n))) {
         clients_count(s, HS_CONSUL_QUERIES);
         return reply_text(q->connection, MHD_HTTP_TOO_MANY_REQUESTS,
                           "the limit of blocking queries on consul-port is reached", 0);

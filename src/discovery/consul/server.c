@@ -5,6 +5,7 @@
  */
 #include "consul_int.h"
 
+#include "hearsay/descriptors.h"
 #include "hearsay/retry.h"
 
 #include <errno.h>
@@ -129,10 +130,13 @@ static void accept_clients(struct hs_consul *s, int listener)
         if (fd < 0)
             return;
         hs_socket_limit_client(fd);
-        if (s->connections_n >= s->connections_max)
+        /* Blocking queries cannot take the last few places, which heartbeats need. */
+        bool has_file =
+            hs_descriptors_admit(fd, s->connections_n - s->waiters_n) || clients_make_room(s);
+        if (s->connections_n >= s->connections_max || !has_file)
             clients_turn_away(s, fd);
-        else
-            MHD_add_connection(s->daemon, fd, (struct sockaddr *)&peer, len); /* or closes it */
+        else if (MHD_add_connection(s->daemon, fd, (struct sockaddr *)&peer, len) != MHD_YES)
+            hs_retry_note("serve connections on consul-port", errno); /* the socket is closed */
     }
 }
 

@@ -1,6 +1,6 @@
 /* service_dir.c - reads Consul's service definition files.
  *
- * The files also hold the settings of Consul's agent, which are skipped. One faulty definition
+ * The files also hold the settings of Consul's agent (dir_file.c). One faulty definition
  * fails the whole directory, so that no instance is ever listed without one of its checks. A
  * check can refer to an instance in a later file, so the files are read in two passes.
  */
@@ -72,17 +72,29 @@ static void put_each(const struct reader *r, json_t *file, const char *key,
     }
 }
 
-static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
-                       struct refusal *r)
+/* Of a repeated key, only the last value counts, as in Consul. */
+static json_t *load_json(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
+                         json_error_t *error)
 {
-    const struct reader reader = {out, r, true};
+    json_t *file = json_loadb(text, n, JSON_REJECT_DUPLICATES, error);
+    if (file != NULL || json_error_code(error) != json_error_duplicate_key)
+        return file;
+    if (pass == PASS_INSTANCES)
+        dir_file_skip(f, "line %d repeats a key, whose earlier value is not loaded", error->line);
+    return json_loadb(text, n, 0, error);
+}
+
+static bool parse_utf8(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
+                       struct hs_field_buffer *out, struct refusal *r)
+{
+    const struct reader reader = {out, r, true, f};
     json_error_t error;
     size_t blank_n = 0;
     while (blank_n < n && memchr(" \t\r\n", text[blank_n], strlen(" \t\r\n")) != NULL)
         blank_n++;
     if (blank_n == n)
         return true;
-    json_t *file = json_loadb(text, n, 0, &error);
+    json_t *file = load_json(f, text, n, pass, &error);
     if (file == NULL)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "line %d is not JSON: %s", error.line,
                       reader_syntax_error(&error));
@@ -90,10 +102,12 @@ static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs
         refuse(r, MHD_HTTP_BAD_REQUEST, "the file must hold a JSON object");
     else if (reader_find(file, "Name") != NULL)
         refuse(r, MHD_HTTP_BAD_REQUEST, "a definition must stand within {\"service\": ...}");
-    reader_refuse_twins(&reader, file, "service services check checks");
+    reader_refuse_twins(&reader, file, DIR_DEFINITION_KEYS);
     if (pass == PASS_INSTANCES) {
         put_each(&reader, file, "services", service_json_put);
         put_each(&reader, file, "service", service_json_put);
+        if (r->status == 0)
+            dir_file_read_settings(&reader, file);
     } else {
         put_each(&reader, file, "checks", put_check);
         put_each(&reader, file, "check", put_check);
@@ -102,43 +116,53 @@ static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs
     return r->status == 0;
 }
 
-bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
-                       struct refusal *r)
+bool service_dir_parse(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
+                       struct hs_field_buffer *out, struct refusal *r)
 {
     struct hs_buffer decoded = {0}, utf8 = {0};
     hs_text_decode(text, n, &decoded);
     escape_latin1(decoded.p, decoded.n, &utf8);
     bool ok = decoded.failed || utf8.failed
                   ? refuse(r, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory")
-                  : parse_utf8(utf8.p, utf8.n, pass, out, r);
+                  : parse_utf8(f, utf8.p, utf8.n, pass, out, r);
     hs_buffer_free(&decoded);
     hs_buffer_free(&utf8);
     return ok;
 }
 
-static bool load_file(struct loader *l, const char *path, struct refusal *r)
+/* Returns the length of the text, or -1 after a refusal. A directory counts as empty. */
+static ssize_t read_file(struct loader *l, const char *path, struct refusal *r)
 {
     struct stat st;
-    if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) /* a pipe would block */
-        return S_ISDIR(st.st_mode) || refuse(r, MHD_HTTP_BAD_REQUEST, "not a regular file");
-    ssize_t n = hs_file_read(path, l->text, sizeof(l->text));
-    if (n < 0 || n > FILE_MAX)
-        return refuse(r, MHD_HTTP_BAD_REQUEST, "%s",
-                      n < 0 ? strerror((int)-n) : "the file exceeds the limit of 1 MiB");
-    return service_dir_parse(l->text, (size_t)n, l->pass, l->fields, r);
+    bool is_special = stat(path, &st) == 0 && !S_ISREG(st.st_mode); /* a pipe would block */
+    ssize_t n = is_special ? 0 : hs_file_read(path, l->text, sizeof(l->text));
+    if (is_special && !S_ISDIR(st.st_mode))
+        refuse(r, MHD_HTTP_BAD_REQUEST, "not a regular file");
+    else if (n < 0 || n > FILE_MAX)
+        refuse(r, MHD_HTTP_BAD_REQUEST, "%s",
+               n < 0 ? strerror((int)-n) : "the file exceeds the limit of 1 MiB");
+    return r->status == 0 ? n : -1;
+}
+
+static void scan_file(struct loader *l, const struct dir_file *f)
+{
+    struct refusal r = {0};
+    struct hs_buffer decoded = {0};
+    ssize_t n = read_file(l, f->path, &r);
+    if (n > 0)
+        hs_text_decode(l->text, (size_t)n, &decoded);
+    if (n < 0 || decoded.failed)
+        dir_file_skip(f, "the file is not loaded, and may define a service: %.200s",
+                      n < 0 ? r.why : "out of memory");
+    else if (decoded.n > 0)
+        foreign_file_scan(f, decoded.p, decoded.n);
+    hs_buffer_free(&decoded);
 }
 
 static bool has_suffix(const char *name, const char *suffix)
 {
     return strlen(name) > strlen(suffix) &&
            strcmp(strchr(name, '\0') - strlen(suffix), suffix) == 0;
-}
-
-/* The name of a file can have any bytes. */
-static void report(const struct hs_consul_dir_report *to, bool is_error, char *sentence)
-{
-    hs_make_printable(sentence);
-    to->report(to->ctx, is_error, sentence);
 }
 
 /* Consul skips such a file too. */
@@ -151,28 +175,22 @@ static bool has_miscased_suffix(const char *name)
 /* A faulty file adds nothing, so that the errors of the later files are their own. */
 static bool load_entry(struct loader *l, const char *name)
 {
-    char path[HS_PATH_MAX + NAME_MAX + 2], sentence[sizeof(path) + WHY_SIZE + 2];
+    char path[HS_PATH_MAX + NAME_MAX + 2];
+    const struct dir_file f = {path, l->to};
     struct refusal r = {0};
     uint32_t before_n = l->fields->n;
     snprintf(path, sizeof(path), "%s/%s", l->dir, name);
-    if (l->pass == PASS_INSTANCES && has_suffix(name, ".hcl")) {
-        snprintf(
-            sentence, sizeof(sentence),
-            "%s is not loaded, because hearsayd does not read HCL; convert its services to JSON",
-            path);
-        report(l->to, false, sentence);
+    if (!has_suffix(name, ".json")) {
+        if (l->pass == PASS_INSTANCES)
+            scan_file(l, &f);
+        return true;
     }
-    if (l->pass == PASS_INSTANCES && has_miscased_suffix(name)) {
-        snprintf(sentence, sizeof(sentence),
-                 "%s is not loaded; its name must end in lower-case .json", path);
-        report(l->to, false, sentence);
-    }
-    if (!has_suffix(name, ".json") || load_file(l, path, &r))
+    ssize_t n = read_file(l, path, &r);
+    if (n >= 0 && service_dir_parse(&f, l->text, (size_t)n, l->pass, l->fields, &r))
         return true;
     l->fields->n = before_n;
     l->fields->is_full = false;
-    snprintf(sentence, sizeof(sentence), "%s: %s", path, r.why);
-    report(l->to, true, sentence);
+    dir_file_fail(&f, r.why);
     return false;
 }
 
@@ -209,12 +227,12 @@ static const char *list_files(struct loader *l, const char *path)
 bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
                         const struct hs_consul_dir_report *to)
 {
-    char sentence[HS_PATH_MAX + WHY_SIZE];
+    char subject[HS_PATH_MAX + sizeof("consul-service-dir ")];
     struct loader *l = hs_reserve(sizeof(*l));
     const char *why = l != NULL ? list_files(l, dir) : "out of memory";
     if (why != NULL) {
-        snprintf(sentence, sizeof(sentence), "consul-service-dir %s: %s", dir, why);
-        report(to, true, sentence);
+        snprintf(subject, sizeof(subject), "consul-service-dir %s", dir);
+        dir_file_fail(&(struct dir_file){subject, to}, why);
         hs_free(l);
         return false;
     }

@@ -5,6 +5,7 @@
  */
 #include "dns_int.h"
 
+#include "hearsay/descriptors.h"
 #include "hearsay/retry.h"
 
 #include <errno.h>
@@ -29,16 +30,19 @@ static void evict(struct hs_dns *d, struct client *c)
     tcp_close(c);
 }
 
-static struct client *make_room(struct hs_dns *d)
+static struct client *make_room(struct hs_dns *d, int fd)
 {
-    struct client *idlest = d->clients;
+    struct client *idlest = NULL, *unused = NULL;
+    uint32_t open_n = 0;
     for (struct client *c = d->clients; c < d->clients + d->clients_end; c++) {
+        open_n += c->state != CLIENT_FREE;
         if (c->state == CLIENT_FREE)
-            return c;
-        idlest = c->active_ns < idlest->active_ns ? c : idlest;
+            unused = unused != NULL ? unused : c;
+        else if (idlest == NULL || c->active_ns < idlest->active_ns)
+            idlest = c;
     }
-    if (d->clients_end < HS_DNS_CLIENTS_MAX)
-        return &d->clients[d->clients_end++];
+    if (idlest == NULL || (open_n < HS_DNS_CLIENTS_MAX && hs_descriptors_admit(fd, open_n)))
+        return unused != NULL ? unused : &d->clients[d->clients_end++];
     evict(d, idlest);
     return idlest;
 }
@@ -52,7 +56,7 @@ void tcp_accept(struct hs_dns *d, int fd)
             hs_retry_pause("accept DNS connections", errno, ACCEPT_RETRY_MS);
         return;
     }
-    struct client *c = make_room(d);
+    struct client *c = make_room(d, accepted);
     c->state = CLIENT_READING;
     c->fd = accepted;
     c->peer = peer;

@@ -23,46 +23,115 @@ bool discovery_load_token(struct hs_server *s, char *why, size_t why_n)
     return wrong == NULL;
 }
 
-struct problems {
+struct loading {
     struct hs_server *server;
+    const char *own_tags;
+    struct discovery_services *services;
     char *first_error;
     size_t size;
 };
 
-/* The caller reports the first error. --check-config has no log. */
-static void report(void *problems, bool is_error, const char *sentence)
+/* --check-config has no log. */
+static void warn(const struct hs_server *s, const char *sentence)
 {
-    struct problems *p = problems;
-    if (is_error && p->first_error[0] == '\0')
-        snprintf(p->first_error, p->size, "%s", sentence);
-    else if (p->server->only_checks)
+    if (s->only_checks)
         fprintf(stderr, "hearsayd: %s.\n", sentence);
     else
         hs_log(HS_LOG_WARNING, "%s.", sentence);
 }
 
-struct hs_conf_services *discovery_load_services(struct hs_server *s,
-                                                 const struct hs_conf_services *lines, char *why,
-                                                 size_t why_n)
+/* True once for each name, whatever its file, and also across reloads. */
+static bool is_new_setting(const char *key)
 {
-    const char *dir = s->conf->consul_service_dir;
-    struct problems p = {s, why, why_n};
-    struct hs_conf_services *all = hs_reserve(sizeof(*all));
-    snprintf(why, why_n, "%s", all == NULL ? "out of memory" : "");
-    if (all == NULL)
-        return NULL;
-    all->interval_ms = lines->interval_ms;
-    hs_fields_append(&all->fields, hs_fields_of(&lines->fields));
-    if (dir[0] != '\0' &&
-        !hs_consul_load_dir(dir, &all->fields, &(struct hs_consul_dir_report){report, &p})) {
-        hs_free(all);
+    enum { NAMES_MAX = 512 }; /* Consul has about 200 settings. Further names are repeated */
+    static uint64_t named[NAMES_MAX];
+    static uint32_t named_n;
+    uint64_t hash = hs_hash(key, strlen(key));
+    for (uint32_t i = 0; i < named_n; i++)
+        if (named[i] == hash)
+            return false;
+    if (named_n < NAMES_MAX)
+        named[named_n++] = hash;
+    return true;
+}
+
+/* The caller reports the first error. */
+static void report(void *loading, enum hs_consul_finding kind, const char *key,
+                   const char *sentence)
+{
+    struct loading *l = loading;
+    struct discovery_skipped *skipped = &l->services->skipped;
+    if (kind == HS_CONSUL_SKIPPED && skipped->n++ == 0)
+        snprintf(skipped->first, sizeof(skipped->first), "%s", sentence);
+    if (kind == HS_CONSUL_FAULTY && l->first_error[0] == '\0')
+        snprintf(l->first_error, l->size, "%s", sentence);
+    else if (kind != HS_CONSUL_IGNORED || is_new_setting(key))
+        warn(l->server, sentence);
+}
+
+/* The entry must fit beside the tags of the configuration, which take precedence. */
+static const char *put_node_meta(void *loading, const char *key, const char *value)
+{
+    struct loading *l = loading;
+    struct hs_tag tag = {key, value, strlen(key), strlen(value)}, own;
+    char all[HS_TAGS_SIZE], sentence[256];
+    if (hs_tags_find(l->own_tags, key, tag.key_n, &own)) {
+        snprintf(sentence, sizeof(sentence),
+                 "The node_meta '%.64s' is ignored, because the configuration has that tag", key);
+        if (!hs_tags_have(l->own_tags, &tag))
+            report(l, HS_CONSUL_IGNORED, sentence, sentence);
         return NULL;
     }
-    if (!s->conf->consul_register && hs_fields_count(hs_fields_of(&all->fields), "ttl=") > 0)
-        report(&p, false,
-               "consul-service-dir has a TTL check, to which no program can report without "
-               "'consul-register yes'");
-    return all;
+    memcpy(all, l->services->node_meta, sizeof(all));
+    hs_tags_put_all(all, l->own_tags);
+    enum hs_tags_err err = hs_tags_put(all, &tag);
+    if (err != HS_TAGS_OK)
+        return hs_tags_err_text(err);
+    hs_tags_put(l->services->node_meta, &tag);
+    return NULL;
+}
+
+struct discovery_services *discovery_load_services(struct hs_server *s, const struct hs_conf *c,
+                                                   char *why, size_t why_n)
+{
+    const char *dir = s->conf->consul_service_dir;
+    struct discovery_services *services = hs_reserve(sizeof(*services));
+    struct loading l = {s, c->announce_tags, services, why, why_n};
+    snprintf(why, why_n, "%s", services == NULL ? "out of memory" : "");
+    if (services == NULL)
+        return NULL;
+    struct hs_field_buffer *fields = &services->all.fields;
+    services->all.interval_ms = c->services.interval_ms;
+    hs_fields_append(fields, hs_fields_of(&c->services.fields));
+    if (dir[0] != '\0' &&
+        !hs_consul_load_dir(dir, fields,
+                            &(struct hs_consul_dir_report){report, put_node_meta, &l})) {
+        hs_free(services);
+        return NULL;
+    }
+    if (!s->conf->consul_register && hs_fields_count(hs_fields_of(fields), "ttl=") > 0)
+        warn(s, "consul-service-dir has a TTL check, to which no program can report without "
+                "'consul-register yes'");
+    return services;
+}
+
+static pthread_mutex_t skipped_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct discovery_skipped skipped_now;
+
+void discovery_adopt_files(struct hs_server *s, const struct discovery_services *services)
+{
+    memcpy(s->tags, services->node_meta, sizeof(s->tags));
+    pthread_mutex_lock(&skipped_lock);
+    skipped_now = services->skipped;
+    pthread_mutex_unlock(&skipped_lock);
+}
+
+struct discovery_skipped discovery_skipped(void)
+{
+    pthread_mutex_lock(&skipped_lock);
+    struct discovery_skipped copy = skipped_now;
+    pthread_mutex_unlock(&skipped_lock);
+    return copy;
 }
 
 /* The checks of the member count once for each instance, which only the registry works out. */
@@ -76,21 +145,20 @@ static const char *try_services(const struct hs_conf_services *services)
     return why;
 }
 
-int discovery_load_consul_files(struct hs_server *s, struct hs_conf_services **services)
+int discovery_load_consul_files(struct hs_server *s)
 {
     const struct hs_ranges *from = &s->conf->consul_register_from;
     char why[DISCOVERY_WHY_SIZE];
-    *services = NULL;
     if (!discovery_load_token(s, why, sizeof(why)) ||
-        (*services = discovery_load_services(s, &s->conf->services, why, sizeof(why))) == NULL)
+        (discovery.loaded = discovery_load_services(s, s->conf, why, sizeof(why))) == NULL)
         return hs_server_fail(s, HS_EXIT_BAD_CONF, "%s.", why);
-    const char *wrong = s->only_checks ? try_services(*services) : NULL;
+    const char *wrong = s->only_checks ? try_services(&discovery.loaded->all) : NULL;
     if (wrong != NULL)
         return hs_server_fail(s, HS_EXIT_BAD_CONF, "The configured services cannot be loaded: %s.",
                               wrong);
     if ((from->n > 0 || from->with_private) && s->conf->consul_token_file[0] == '\0')
-        report(&(struct problems){.server = s}, false,
-               "Every program in the networks of consul-register-from can register instances and "
-               "drain this member without a token. Set consul-token-file");
+        warn(s, "Every program in the networks of consul-register-from can register instances and "
+                "drain this member without a token. Set consul-token-file");
+    discovery_adopt_files(s, discovery.loaded);
     return HS_EXIT_OK;
 }

@@ -13,12 +13,23 @@
 
 enum { DISCOVERY_WHY_SIZE = 2 * HS_PATH_MAX };
 
+/* The `service` lines, and what consul-service-dir adds. */
+struct discovery_services {
+    struct hs_conf_services all;
+    char node_meta[HS_TAGS_SIZE];
+    struct discovery_skipped {
+        uint32_t n;
+        char first[HS_HEALTH_TEXT_LEN];
+    } skipped;
+};
+
 /* The main thread's. `dns` and `consul` are constant while other threads run. */
 extern struct discovery {
     struct hs_dns *dns;       /* NULL: dns-port is 0 */
     struct hs_consul *consul; /* NULL: consul-port is 0 */
     struct hs_checks *checks; /* NULL until the node has a service, or may get one */
     _Atomic(struct hs_checks *) running_checks; /* `checks`, for other threads */
+    struct discovery_services *loaded;          /* from HS_START_OPEN to HS_START_LOAD */
     uint32_t checks_reader;
     struct hs_thread checks_thread, consul_thread, dns_threads[HS_DNS_THREADS_MAX];
     uint32_t dns_threads_n;
@@ -41,11 +52,14 @@ void discovery_moved(void);
 
 /* consul_files.c */
 bool discovery_load_token(struct hs_server *s, char *why, size_t why_n);
-/* The `service` lines with the definitions of consul-service-dir, or NULL. hs_free() them. */
-struct hs_conf_services *discovery_load_services(struct hs_server *s,
-                                                 const struct hs_conf_services *lines, char *why,
-                                                 size_t why_n);
-/* Both of the above, for the start. */
-int discovery_load_consul_files(struct hs_server *s, struct hs_conf_services **services);
+/* `c` has the `service` lines and the tags. NULL after an error. hs_free() the result. */
+struct discovery_services *discovery_load_services(struct hs_server *s, const struct hs_conf *c,
+                                                   char *why, size_t why_n);
+/* Both of the above, for the start. Sets discovery.loaded. */
+int discovery_load_consul_files(struct hs_server *s);
+/* Makes node_meta tags of this node, and shows what was skipped in the health report. */
+void discovery_adopt_files(struct hs_server *s, const struct discovery_services *services);
+/* Any thread. */
+struct discovery_skipped discovery_skipped(void);
 
 #endif

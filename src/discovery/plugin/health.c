@@ -5,6 +5,7 @@ struct discovery_facts {
     struct hs_health_extension extension;
     char overflow[HS_HEALTH_TEXT_LEN]; /* queries that the kernel has dropped, or "" */
     char refusal[384];                 /* a registration that was refused, or "" */
+    struct discovery_skipped skipped;
     uint32_t starved_n;
     bool has_contest;
     struct hs_registry_contest contest;
@@ -20,6 +21,11 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
             "this node cannot send the probes of %u of its checks, so passing instances stay "
             "listed unchecked",
             own->starved_n);
+    if (own->skipped.n == 1)
+        hs_health_add(f, r, HS_HEALTH_DEFINITION_SKIPPED, NULL, "%s", own->skipped.first);
+    else if (own->skipped.n > 1)
+        hs_health_add(f, r, HS_HEALTH_DEFINITION_SKIPPED, NULL, "%s. The log names %u more",
+                      own->skipped.first, own->skipped.n - 1);
     if (own->overflow[0] != '\0')
         hs_health_add_cause(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
     if (own->refusal[0] != '\0')
@@ -39,6 +45,7 @@ bool discovery_gather(struct hs_status_report *h, uint32_t reader)
     if (own == NULL)
         return false;
     struct hs_checks *checks = atomic_load(&discovery.running_checks);
+    own->skipped = discovery_skipped();
     own->starved_n = checks != NULL ? hs_checks_starved(checks) : 0;
     own->has_contest =
         checks != NULL && hs_registry_find_contest(hs_checks_registry(checks), &own->contest);

@@ -35,8 +35,14 @@ static bool create_checks(struct hs_server *s)
 static bool start_checks(struct hs_server *s)
 {
     atomic_store(&discovery.running_checks, discovery.checks);
-    return discovery.checks_thread.is_started ||
-           hs_server_start_thread(s, &discovery.checks_thread, "checks", run_checks,
+    if (discovery.checks_thread.is_started)
+        return true;
+    if (!hs_checks_start_resolver(discovery.checks)) {
+        hs_server_fail(s, HS_EXIT_REFUSED,
+                       "Cannot start the resolver of the checks: out of threads or memory.");
+        return false;
+    }
+    return hs_server_start_thread(s, &discovery.checks_thread, "checks", run_checks,
                                   discovery.checks) == HS_EXIT_OK;
 }
 
@@ -80,11 +86,9 @@ static int build(struct hs_server *s, const struct hs_conf_services *services)
 
 int discovery_load(struct hs_server *s)
 {
-    struct hs_conf_services *services;
-    int code = discovery_load_consul_files(s, &services);
-    if (code == HS_EXIT_OK)
-        code = build(s, services);
-    hs_free(services);
+    int code = build(s, &discovery.loaded->all);
+    hs_free(discovery.loaded);
+    discovery.loaded = NULL;
     return code;
 }
 
@@ -112,8 +116,10 @@ void discovery_reload(struct hs_server *s, const struct hs_conf *written,
     if (written == NULL && s->conf->consul_service_dir[0] == '\0')
         return;
     const struct hs_conf *c = written != NULL ? written : s->conf;
-    struct hs_conf_services *services = discovery_load_services(s, &c->services, why, sizeof(why));
-    const char *wrong = services != NULL ? configure(s, services) : why;
+    struct discovery_services *services = discovery_load_services(s, c, why, sizeof(why));
+    const char *wrong = services != NULL ? configure(s, &services->all) : why;
+    if (wrong == NULL)
+        discovery_adopt_files(s, services);
     hs_free(services);
     if (wrong != NULL)
         hs_server_reload_failed(outcome, "The services stay as they are", wrong);

@@ -71,17 +71,24 @@ static void stop(struct hs_server *s)
 static void close_all(struct hs_server *s)
 {
     (void)s;
+    hs_free(discovery.loaded);
     hs_checks_destroy(discovery.checks);
     hs_dns_destroy(discovery.dns);
     hs_consul_destroy(discovery.consul);
 }
 
+/* A start goes on after such a fault, because the member's other services still need it. */
 static int check(struct hs_server *s)
 {
-    struct hs_conf_services *services;
-    int code = discovery_load_consul_files(s, &services);
-    hs_free(services);
-    return code;
+    int code = discovery_load_consul_files(s);
+    hs_free(discovery.loaded);
+    discovery.loaded = NULL;
+    if (code != HS_EXIT_OK || discovery_skipped().n == 0)
+        return code;
+    return hs_server_fail(s, HS_EXIT_BAD_CONF,
+                          "A member would skip these parts of consul-service-dir. Correct each "
+                          "file, or register its services with 'consul services register FILE' and "
+                          "move it out of the directory.");
 }
 
 static void reload_token(struct hs_server *s, struct hs_status_reload *outcome)
@@ -111,13 +118,14 @@ static void explain(struct hs_server *s, struct hs_conf_workload *w, char *omitt
 {
     const struct hs_conf *c = s->conf;
     char why[DISCOVERY_WHY_SIZE] = "'dir' cannot be entered";
-    struct hs_conf_services *all = NULL;
+    struct discovery_services *loaded = NULL;
     if (c->consul_service_dir[0] == '/' || s->is_in_dir)
-        all = discovery_load_services(s, &c->services, why, sizeof(why));
-    if (all == NULL && c->consul_service_dir[0] != '\0')
+        loaded = discovery_load_services(s, c, why, sizeof(why));
+    if (loaded == NULL && c->consul_service_dir[0] != '\0')
         snprintf(omitted, n, "the instances of consul-service-dir: %s", why);
-    hs_conf_count_instances(w, hs_fields_of(all != NULL ? &all->fields : &c->services.fields));
-    hs_free(all);
+    hs_conf_count_instances(
+        w, hs_fields_of(loaded != NULL ? &loaded->all.fields : &c->services.fields));
+    hs_free(loaded);
 }
 
 const struct hs_plugin hs_discovery_plugin = {

@@ -12,12 +12,26 @@ enum {
     FDS_CONSUL = CONSUL_CLIENTS_MIN + HS_DNS_BIND_MAX + 4,
 };
 
+/* The checks have a resolver, and the Consul API has a renderer. DNS has one thread for each
+ * address, and one for TCP. */
+static uint32_t threads_of(const struct hs_conf *c, bool has_checks)
+{
+    char ip[HS_IP_LEN];
+    bool is_optional;
+    uint32_t n = 2U * has_checks + 2U * (c->consul_port != 0) + (c->dns_port != 0);
+    for (const char *at = c->dns_bind;
+         c->dns_port != 0 && hs_conf_next_address(&at, ip, &is_optional);)
+        n++;
+    return n;
+}
+
 void discovery_add_needs(const struct hs_conf *c, struct hs_plugin_needs *sum)
 {
     bool may_grow = c->consul_register || c->consul_service_dir[0] != '\0';
     size_t checks_n =
         may_grow ? HS_CHECKS_MAX : hs_fields_count(hs_fields_of(&c->services.fields), "check=");
     sum->readers += READERS;
+    sum->threads += threads_of(c, checks_n > 0);
     sum->fds += FDS_PER_CHECK * (uint32_t)checks_n;
     if (c->dns_port != 0)
         sum->fds += FDS_DNS;
@@ -107,7 +121,9 @@ int discovery_open(struct hs_server *s)
 {
     discovery.checks_reader = hs_server_readers(s, 1);
     int code = listen_dns(s);
-    return code == HS_EXIT_OK ? listen_consul(s) : code;
+    if (code == HS_EXIT_OK)
+        code = listen_consul(s);
+    return code == HS_EXIT_OK ? discovery_load_consul_files(s) : code;
 }
 
 void discovery_log_ports(const struct hs_conf *c)

@@ -12,6 +12,7 @@
 #include "dispatch.h"
 #include "tls/secure.h"
 
+#include "hearsay/descriptors.h"
 #include "hearsay/retry.h"
 
 #include <errno.h>
@@ -203,7 +204,9 @@ static void adopt_client(struct hs_reactor *r, int fd, enum hs_listen kind, hs_i
     struct hs_reactor *to = choose_reactor(r);
 
     HS_ASSERT(r->ix == 0); /* the only producer of all arrival rings */
-    if (atomic_fetch_add(&r->net->clients_n, 1) >= NET_TUNE(r, clients_max) ||
+    uint32_t clients_n = atomic_fetch_add(&r->net->clients_n, 1);
+
+    if (clients_n >= NET_TUNE(r, clients_max) || !hs_descriptors_admit(fd, clients_n) ||
         atomic_load(&to->assigned_n) >= r->net->conf.client_places) {
         forget_client(r, &a);
         say(fd, kind, "-ERR max number of clients reached\r\n");

@@ -63,9 +63,17 @@ void hs_consul_refusal(struct hs_consul *s, char *text, size_t size);
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i);
 const char *hs_consul_counter_name(enum hs_consul_counter i);
 
+enum hs_consul_finding {
+    HS_CONSUL_FAULTY,  /* a file that fails the whole directory */
+    HS_CONSUL_SKIPPED, /* a definition or an entry of node_meta that is not served */
+    HS_CONSUL_IGNORED, /* another setting */
+};
+
 struct hs_consul_dir_report {
-    /* Gets each faulty file as an error, and each file that is skipped as a warning. */
-    void (*report)(void *ctx, bool is_error, const char *sentence);
+    /* `key` names an ignored setting, and is otherwise empty. */
+    void (*report)(void *ctx, enum hs_consul_finding kind, const char *key, const char *sentence);
+    /* Returns NULL, or why the entry cannot be served. */
+    const char *(*put_node_meta)(void *ctx, const char *key, const char *value);
     void *ctx;
 };
 

@@ -3,6 +3,8 @@
 #include "consul_int.h"
 #include "hs_test.h"
 
+#include "hearsay/buffer.h"
+
 /* Single quotes stand for double quotes. The outcome has '|' between fields. */
 #define SERVICE(rest) "{'service': {'name': 'a', " rest "}}"
 #define CHECK(rest) SERVICE("'check': {" rest "}")
@@ -55,6 +57,60 @@ static void replace(char *text, size_t n, char from, char to)
         *p++ = to;
 }
 
+static struct hs_buffer findings;
+
+/* Keeps an ignored key, and a ! for a skipped part. */
+static void note(void *ctx, enum hs_consul_finding kind, const char *key, const char *sentence)
+{
+    (void)ctx;
+    ck_assert_ptr_eq(strstr(sentence, "file: "), sentence);
+    hs_buffer_printf(&findings, "%s ", kind == HS_CONSUL_IGNORED ? key : "!");
+}
+
+static const char *note_meta(void *ctx, const char *key, const char *value)
+{
+    (void)ctx;
+    hs_buffer_printf(&findings, "%s=%s ", key, value);
+    return NULL;
+}
+
+static const struct dir_file file = {"file", &(struct hs_consul_dir_report){note, note_meta, NULL}};
+
+static const struct {
+    bool is_loaded;
+    const char *text, *findings;
+} leftovers[] = {
+    {true, "{'node_meta': [{'a': 'b', 'c': 1}], 'watches': [], 'server': false}",
+     "a=b ! watches server "},
+    {true, "{'service': {'name': 'a', 'token': 'secret'}}", "token "},
+    {true, "{'service': {'name': 'a'}, 'service': {'name': 'b'}}", "! "},
+    {false, "# service {}\n// check {}\n/* services = [] */", ""},
+    {false, "encrypt = 'secret' service { name = 'a' } port = 1.5 server = true",
+     "encrypt ! port server "},
+    {false, "watches = [{ type = 'service', service = '}]' }]\n'checks' = []", "watches ! "},
+    {false, "a = 'x\\' service {'\nb = <<-END\n service {\n END\nCheck {}", "a b ! "},
+    {false, "service 'label' { port = 1 }\nnode_meta { a = 'b' }", "! node_meta "},
+    {false, " {'encrypt': 'secret', 'a': {'check': 1}, 'Services': []}", "encrypt a ! "},
+    {false, "a = 'unfinished\\", "a "},
+};
+
+START_TEST(whatever_is_not_loaded_is_named)
+{
+    static struct hs_field_buffer fields;
+    char text[512];
+    size_t n = (size_t)snprintf(text, sizeof(text), "%s", leftovers[_i].text);
+    replace(text, n, '\'', '"');
+    hs_fields_clear(&fields);
+    hs_buffer_free(&findings);
+    findings = (struct hs_buffer){0};
+    if (leftovers[_i].is_loaded)
+        ck_assert(service_dir_parse(&file, text, n, PASS_INSTANCES, &fields, &(struct refusal){0}));
+    else
+        foreign_file_scan(&file, text, n);
+    ck_assert_str_eq(findings.n > 0 ? findings.p : "", leftovers[_i].findings);
+}
+END_TEST
+
 START_TEST(a_definition_gives_its_fields_or_names_its_fault)
 {
     static struct hs_field_buffer fields;
@@ -63,8 +119,8 @@ START_TEST(a_definition_gives_its_fields_or_names_its_fault)
     size_t n = (size_t)snprintf(json, sizeof(json), "%s", cases[_i].json);
     replace(json, n, '\'', '"');
     hs_fields_clear(&fields);
-    bool ok = service_dir_parse(json, n, PASS_INSTANCES, &fields, &r) &&
-              service_dir_parse(json, n, PASS_CHECKS, &fields, &r);
+    bool ok = service_dir_parse(&file, json, n, PASS_INSTANCES, &fields, &r) &&
+              service_dir_parse(&file, json, n, PASS_CHECKS, &fields, &r);
     replace(fields.p, fields.n, '\0', '|');
     fields.p[fields.n] = '\0';
     ck_assert_msg(strstr(ok ? fields.p : r.why, cases[_i].outcome) != NULL, "%s: %s %s", json,
@@ -76,6 +132,8 @@ int main(void)
 {
     Suite *s = suite_create("consul_json");
     TCase *t = tcase_create("json");
+    tcase_add_loop_test(t, whatever_is_not_loaded_is_named, 0,
+                        sizeof(leftovers) / sizeof(leftovers[0]));
     tcase_add_loop_test(t, a_definition_gives_its_fields_or_names_its_fault, 0,
                         sizeof(cases) / sizeof(cases[0]));
     suite_add_tcase(s, t);
