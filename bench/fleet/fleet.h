@@ -176,7 +176,7 @@ void send_late_verdict(struct fleet *f, struct link *l, const struct hs_item *re
 /* Answers a request for definitions, if the roster has them. */
 void send_definitions(struct fleet *f, struct link *l, const struct hs_item *request);
 void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS]);
-/* Answers the reminder of an ask. One relay confirms for all members, which have no subscribers. */
+/* Answers one round of an ask. One relay confirms for all members, which have no subscribers. */
 void send_confirmations(struct fleet *f, struct link *l, struct hs_ask_header reminder);
 /* Continues the answers to summaries, at the pace of a real neighbour. */
 void send_owed(struct fleet *f);

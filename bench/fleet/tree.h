@@ -42,7 +42,8 @@ struct tree_peer {
     struct link *link; /* on which the peer sends, or NULL */
     bool has_paths;    /* the target has sent HS_TREE_READS_PATHS */
     bool owes_reset, owes_digest, is_urgent;
-    uint32_t in_flight, received; /* bytes of runs that are not acknowledged yet */
+    uint32_t in_flight, received;   /* bytes of runs that are not acknowledged yet */
+    struct hs_ask_id target_stream; /* the next message of the target's own clients */
     uint32_t frame_len;
     uint8_t frame[TREE_FRAME_BYTES]; /* the pending announcements */
 };
@@ -82,6 +83,7 @@ static inline size_t stamp_len(const struct fleet *f)
 
 /* Sends the pending announcements, and acknowledges the received runs. */
 void peer_flush(struct fleet *f, struct tree_peer *p);
+void peer_put(struct fleet *f, struct tree_peer *p, struct hs_announcement *a);
 /* Queues a full announcement, of which the caller has set `next`, `path`, `flags` and the report.
  */
 void peer_announce(struct fleet *f, struct tree_peer *p, uint32_t ix, struct hs_announcement a);
@@ -100,5 +102,10 @@ bool parent_publish(struct fleet *f, uint32_t ix, uint64_t due_n);
 void child_announce(struct fleet *f, struct tree_peer *p, uint32_t ix);
 void child_read(struct fleet *f, struct tree_peer *p, uint32_t ix, const struct hs_announcement *a);
 void child_read_run(struct fleet *f, struct tree_peer *p, const struct hs_view *v);
+
+/* ---- tree_asks.c: the target's own stream ---- */
+
+void asks_read_announcement(struct fleet *f, struct tree_peer *p, const struct hs_announcement *a);
+void asks_read_run(struct fleet *f, struct tree_peer *p, const struct hs_view *v);
 
 #endif

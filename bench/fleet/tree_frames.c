@@ -20,7 +20,7 @@ void peer_flush(struct fleet *f, struct tree_peer *p)
     p->frame_len = HS_TREE_HDR_LEN;
 }
 
-static void put(struct fleet *f, struct tree_peer *p, struct hs_announcement *a)
+void peer_put(struct fleet *f, struct tree_peer *p, struct hs_announcement *a)
 {
     if (p->frame_len + HS_ANNOUNCEMENT_MAX > TREE_FRAME_BYTES)
         peer_flush(f, p);
@@ -38,7 +38,7 @@ void peer_announce(struct fleet *f, struct tree_peer *p, uint32_t ix, struct hs_
     a.held_n = (uint32_t)hs_min((int64_t)a.next, UINT32_MAX);
     a.age_ms = (uint32_t)((f->now_ns - s->born_ns) / NS_PER_MS);
     p->edges[ix].unannounced_bytes = 0;
-    put(f, p, &a);
+    peer_put(f, p, &a);
 }
 
 /* An equal digest spares the target the announcement of every idle stream. */
@@ -55,5 +55,5 @@ void peer_announce_digest(struct fleet *f, struct tree_peer *p)
             a.key += hs_wire_mix(hs_wire_mix(s->key, streams->incarnation), 2 * next);
     }
     p->owes_digest = false;
-    put(f, p, &a);
+    peer_put(f, p, &a);
 }

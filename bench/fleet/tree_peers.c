@@ -124,8 +124,10 @@ static void read_announcement(struct fleet *f, struct tree_peer *p, const struct
     const struct streams *streams = &f->tree->streams;
     uint32_t ix = streams_find(streams, a->key);
 
+    if (a->key == f->roster.target.key)
+        asks_read_announcement(f, p, a);
     if (ix == HS_NIL)
-        return; /* a digest, or a stream of the target's own clients */
+        return; /* a digest, or the target's own stream */
     if (a->next > streams->all[ix].next)
         fleet_fault(f, "the target announced a message that was not published");
     else if (hs_announcement_is_short(a) && a->next == 0)
@@ -164,7 +166,10 @@ void tree_receive(struct fleet *f, struct link *l, const struct hs_view *v)
         read_tree_frame(f, p, v);
         return;
     }
-    child_read_run(f, p, v);
+    struct hs_run run;
+
+    hs_wire_run(v, &run);
+    (run.key == f->roster.target.key ? asks_read_run : child_read_run)(f, p, v);
     p->received += v->len + HS_RUN_COST;
     p->is_urgent = p->is_urgent || p->received >= ACK_BYTES;
 }

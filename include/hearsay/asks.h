@@ -17,8 +17,11 @@
 enum {
     HS_ASK_TIMEOUT_MS = 5000,
     HS_ASK_TIMEOUT_MS_MAX = 60000, /* the time for which the trees repair a message */
-    HS_ASKS_OPEN_MAX = 1024,       /* of this member's clients; a further ask is refused */
-    HS_ASKS_KEPT_MAX = 4096,       /* of other members; the oldest ask is dropped */
+    /* A member's first count also builds its tree, which takes several round trips between zones.
+     * Socket.IO counts before each request, and allows that 5 s. */
+    HS_ASK_COUNT_TIMEOUT_MS = 3000,
+    HS_ASKS_OPEN_MAX = 1024, /* of this member's clients; a further ask is refused */
+    HS_ASKS_KEPT_MAX = 4096, /* of other members; the oldest ask is dropped */
     HS_ASKS_BYTES_MAX = 64 << 20,
     HS_ASKS_ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the kept asks' replies */
     HS_ASK_LINGER_MS = 1000, /* the ask of a half-closed client lasts this long in a full table */
@@ -60,11 +63,12 @@ struct hs_ask_answer {
 struct hs_ask_result {
     size_t size; /* of the block */
     uint64_t subscribers_n;
-    uint32_t members_n, confirmed_n, answers_n, unanswered_n;
+    uint32_t members_n, confirmed_n, answers_n, unanswered_n, unasked_n;
     bool is_truncated;
     const struct hs_ask_absentee *missing; /* members_n - confirmed_n */
     const struct hs_ask_answer *answers;   /* the most frequent first */
     const struct hs_ask_debtor *unanswered;
+    const char *const *unasked; /* the members that had failed before the ask */
 };
 
 struct hs_asks_counts {

@@ -39,6 +39,7 @@ enum hs_owner_counter {
     HS_OWNER_ASK_REPORTS,
     HS_OWNER_ASKS_EVICTED,
     HS_OWNER_COUNTS_INCOMPLETE,
+    HS_OWNER_COUNTS_HELD,
     HS_OWNER_ASKS_REFUSED, /* at the limit of open asks, or held until the timeout */
     HS_OWNER_COUNTERS,
 };

@@ -50,8 +50,9 @@ struct hs_chunk {
 struct hs_receivers {
     struct hs_request *of;
     uint32_t n;
-    bool lacked_list;             /* owner only: the ask started without the member list */
-    struct hs_ask_result *result; /* with cmd.ask, instead of n. The session frees the result */
+    bool lacked_list;                 /* owner only: the ask started without the member list */
+    struct hs_ask_result *result;     /* with cmd.ask, instead of n. The session frees the result */
+    struct hs_receivers *next_sharer; /* owner only: another count that gets this result in n */
 };
 
 /* A PUBLISH that the reactor answers after the delivery, which saves a wake-up of both threads. Its

@@ -220,8 +220,12 @@ struct hs_topo {
     char local_ip[HS_IP_LEN];    /* the host's address that a fleet member has chosen, or "" */
     char unproven_ip[HS_IP_LEN]; /* local_ip or a better address, while it is tested; or "" */
     enum hs_address_test address_test;
-    uint32_t confirmations;         /* reports that FAIL needs in a slotless cluster; else 0 */
-    bool has_list;                  /* the local node has received the cluster's member list */
+    uint32_t confirmations; /* reports that FAIL needs in a slotless cluster; else 0 */
+    bool has_list;          /* the local node has received the cluster's member list */
+    bool is_table_full;     /* a member has found no room lately, so has_list is false */
+    /* Of a fleet member: the first version of its record that can have all its changes, and the
+     * newest version that another member is known to have. Equal if there is nobody to tell. */
+    uint64_t record_version, confirmed_version;
     bool has_services;              /* some member announces a service */
     uint32_t kept_n;                /* members with is_kept */
     uint32_t outdated_n;            /* members in service whose newest definitions are overdue */

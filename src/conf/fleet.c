@@ -21,6 +21,7 @@ void conf_fleet_defaults(struct hs_conf *c, const char *fleet, const struct hs_c
     set_default(c, r, "cluster-node-timeout", "3000");
     set_default(c, r, "reactors", "1");
     set_default(c, r, "cluster-nodes-max", "16384");
+    set_default(c, r, "pubsub-count-scope", "fleet");
     if (gethostname(host, sizeof(host) - 1) == 0)
         set_default(c, r, "cluster-announce-human-nodename", host);
 }

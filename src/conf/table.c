@@ -456,7 +456,9 @@ const struct conf_row conf_table[] = {
           "or unstable, and every service has a passing instance. A percentage, such as 1% or "
           "0.25%, refers to the members that have not left, and is rounded down."),
     WORD(SERVER, CONF_FLEET, "pubsub-count-scope", count_scope, count_scopes, "local", LIVE,
-         "Whose subscribers PUBSUB NUMSUB counts. 'fleet' asks all members, as Socket.IO needs."),
+         "Whose subscribers PUBSUB NUMSUB counts. 'fleet' asks all members, as Socket.IO needs, "
+         "and is the "
+         "default in a fleet."),
     TEXT(SERVER, CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,
          "Talk only to hearsayd nodes with this name, and keep asking the seeds in 'join'."),
     YES_NO(SERVER, CONF_FLEET, "cluster-admit-unnamed", NULL, admit_unnamed, "no", LIVE,

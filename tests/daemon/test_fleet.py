@@ -30,9 +30,10 @@ class Fleet(FleetCase):
         rest = "has-list drained known handshakes nodes outdated-members load-state"
         for args, own in ((), ""), (FLEET, "fleet life ip ip-source"):
             node = self.node(*args).start()
+            last = "record-version confirmed-version tolerate-failed" if own else ""
             for words in (), ("MYSELF",):
                 self.assertEqual(node.call("HEARSAY", "STATUS", *words)[::2],
-                                 f"{general} {own} {rest}".split())
+                                 f"{general} {own} {rest} {last}".split())
 
     def test_a_failing_join_names_the_seed(self):
         port = free_port()

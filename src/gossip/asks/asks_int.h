@@ -60,13 +60,15 @@ enum {
     OUTCOME_CONFIRMED = 0x10,
     OUTCOME_SETTLED = 0x20, /* the ask no longer waits for the member */
     OUTCOME_RETIRED = 0x40, /* the listener was outdated when the ask started */
+    OUTCOME_UNASKED = 0x80, /* with the last two: the member had failed, and is only named */
 };
 
-/* The members that are or were up. Asks share this list. */
+/* The members that have not left, and their former processes. Asks share this list. */
 struct audience {
     uint64_t version, changes_n; /* of the core, at the last refresh */
     uint32_t refs, n;
     uint32_t members_n, awaited_n; /* listeners that are not retired, and not settled */
+    uint32_t unasked_n;
     struct buffer listeners, names;
     struct buffer outcomes; /* with which a new ask starts */
     struct buffer index;    /* open addressing by key: uint16_t places plus 1 */
@@ -94,7 +96,7 @@ struct tally {
     struct values values;
     struct buffer counts;   /* a uint64_t for each value */
     struct buffer mentions; /* one (value, member) pair per reply */
-    uint32_t members_n, confirmed_n, awaited_n;
+    uint32_t members_n, confirmed_n, awaited_n, unasked_n;
     uint64_t subscribers_n;
     uint64_t reviewed_version;
     int64_t review_at;

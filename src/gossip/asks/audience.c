@@ -1,4 +1,4 @@
-/* audience.c - the members that are up when an ask starts.
+/* audience.c - the members that are up when an ask starts, and the names of the failed members.
  *
  * The list only grows: a member that changes or goes retires its listener, and may get a new one.
  * All open asks can thus share the list during churn. The list has copies of the names, because a
@@ -65,20 +65,22 @@ static bool add(struct budget *budget, struct audience *u, const struct hs_ask_m
     memcpy(u->names.p + name_off, name, size);
     *audience_at(u, u->n) =
         (struct listener){.member = *m, .key = key, .name_off = name_off, .previous = *slot};
-    if (m->is_restarting)
+    if (m->presence == HS_PRESENCE_FAILED)
+        u->outcomes.p[u->n] = OUTCOME_SETTLED | OUTCOME_RETIRED | OUTCOME_UNASKED;
+    else if (m->is_restarting)
         u->outcomes.p[u->n] = OUTCOME_SETTLED | HS_MISSING_RESTARTED;
     else if (m->lacks_asks)
         u->outcomes.p[u->n] = OUTCOME_SETTLED | HS_MISSING_UNSUPPORTED;
     else
         u->awaited_n++;
-    u->members_n++;
+    ++*(m->presence == HS_PRESENCE_FAILED ? &u->unasked_n : &u->members_n);
     *slot = (uint16_t)++u->n;
     return true;
 }
 
 static void retire(struct audience *u, uint32_t place)
 {
-    u->members_n--;
+    --*((u->outcomes.p[place] & OUTCOME_UNASKED) != 0 ? &u->unasked_n : &u->members_n);
     u->awaited_n -= (u->outcomes.p[place] & OUTCOME_SETTLED) == 0;
     u->outcomes.p[place] = OUTCOME_SETTLED | OUTCOME_RETIRED;
 }
@@ -106,7 +108,7 @@ static bool update(struct hs_asks *a, struct audience *u, hs_ix ix)
         retire(u, *slot - 1U);
         a->members_version++;
     }
-    *slot = m.presence == HS_PRESENCE_UP ? (uint16_t)(u->n + 1) : 0;
+    *slot = m.presence != HS_PRESENCE_LEFT ? (uint16_t)(u->n + 1) : 0;
     return *slot == 0 || add(&a->list_budget, u, &m, name);
 }
 
@@ -151,7 +153,9 @@ bool audience_refresh(struct hs_asks *a)
 
     if (u != NULL && u->version == hs_core_version(a->conf.core))
         return true;
-    if (u == NULL || u->n - u->members_n > RETIRED_MIN + u->members_n / RETIRED_PART)
+    uint32_t current_n = u != NULL ? u->members_n + u->unasked_n : 0;
+
+    if (u == NULL || u->n - current_n > RETIRED_MIN + current_n / RETIRED_PART)
         replace(a, hs_alloc(sizeof(*u)));
     if (a->audience != NULL && !catch_up(a, a->audience))
         replace(a, NULL);

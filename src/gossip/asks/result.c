@@ -54,6 +54,11 @@ static bool is_missing(const struct tally *t, uint32_t place)
     return (t->outcomes.p[place] & (OUTCOME_CONFIRMED | OUTCOME_RETIRED)) == 0;
 }
 
+static bool is_unasked(const struct tally *t, uint32_t place)
+{
+    return (t->outcomes.p[place] & OUTCOME_UNASKED) != 0;
+}
+
 static uint32_t owed_by(const struct tally *t, uint32_t place)
 {
     if (t->progress.n == 0)
@@ -62,22 +67,26 @@ static uint32_t owed_by(const struct tally *t, uint32_t place)
                       tally_progress(t, place)->replies_n);
 }
 
-/* The places to search for members that are missing or owe replies. A complete ask has none. */
+/* The places to search for members that are missing, unasked or owe replies. A complete ask has
+ * none. */
 static uint32_t searched_n(const struct tally *t)
 {
     bool has_all_replies =
         t->progress.n == 0 || t->mentions.n / sizeof(struct mention) == t->subscribers_n;
 
-    return t->confirmed_n == t->members_n && has_all_replies ? 0 : t->outcomes.n;
+    return t->confirmed_n == t->members_n && t->unasked_n == 0 && has_all_replies ? 0
+                                                                                  : t->outcomes.n;
 }
 
 static void list_members(const struct tally *t, struct hs_ask_absentee *missing,
-                         struct hs_ask_debtor *unanswered, uint8_t **end)
+                         struct hs_ask_debtor *unanswered, const char **unasked, uint8_t **end)
 {
     for (uint32_t i = 0, n = searched_n(t); i < n; i++) {
         enum hs_ask_reason reason = (enum hs_ask_reason)(t->outcomes.p[i] & OUTCOME_REASON);
         if (is_missing(t, i))
             *missing++ = (struct hs_ask_absentee){copy_name(t, i, end), reason};
+        else if (is_unasked(t, i))
+            *unasked++ = copy_name(t, i, end);
         else if (owed_by(t, i) > 0)
             *unanswered++ = (struct hs_ask_debtor){copy_name(t, i, end), owed_by(t, i)};
     }
@@ -119,7 +128,7 @@ struct hs_ask_result *result_create(struct tally *t)
 
     for (uint32_t i = 0, n = searched_n(t); i < n; i++) {
         unanswered_n += owed_by(t, i) > 0;
-        if (is_missing(t, i) || owed_by(t, i) > 0)
+        if (is_missing(t, i) || is_unasked(t, i) || owed_by(t, i) > 0)
             names_len += strlen(audience_name(t->audience, i)) + 1;
     }
     for (size_t k = 0; k < mentions_n; k++)
@@ -128,7 +137,7 @@ struct hs_ask_result *result_create(struct tally *t)
     size_t unanswered_len = unanswered_n * sizeof(struct hs_ask_debtor);
     size_t answers_len = values_count(&t->values) * sizeof(struct hs_ask_answer);
     size_t size = sizeof(struct hs_ask_result) + missing_len + unanswered_len + answers_len +
-                  mentions_n * sizeof(char *) + names_len + t->values.bytes_n;
+                  (mentions_n + t->unasked_n) * sizeof(char *) + names_len + t->values.bytes_n;
     uint8_t *end = hs_alloc_raw(size);
 
     if (end == NULL)
@@ -137,6 +146,7 @@ struct hs_ask_result *result_create(struct tally *t)
     struct hs_ask_absentee *missing = carve(&end, missing_len);
     struct hs_ask_debtor *unanswered = carve(&end, unanswered_len);
     struct hs_ask_answer *answers = carve(&end, answers_len);
+    const char **unasked = carve(&end, t->unasked_n * sizeof(char *));
     const char **listed = carve(&end, mentions_n * sizeof(char *));
 
     *r = (struct hs_ask_result){.size = size,
@@ -146,8 +156,10 @@ struct hs_ask_result *result_create(struct tally *t)
                                 .unanswered_n = unanswered_n,
                                 .is_truncated = t->is_truncated,
                                 .missing = missing,
-                                .unanswered = unanswered};
-    list_members(t, missing, unanswered, &end);
+                                .unanswered = unanswered,
+                                .unasked_n = t->unasked_n,
+                                .unasked = unasked};
+    list_members(t, missing, unanswered, unasked, &end);
     list_answers(t, r, answers, listed, end);
     return r;
 }

@@ -37,6 +37,7 @@ struct tally *tally_create(struct hs_asks *a, struct hs_ask_mark mark, void *tag
     t->tag = tag;
     t->members_n = u->members_n;
     t->awaited_n = u->awaited_n;
+    t->unasked_n = u->unasked_n;
     t->reviewed_version = a->members_version;
     t->review_at = a->now_ms + REVIEW_MS;
     reminders_start(a, t, mark.timeout_ms);

@@ -225,6 +225,7 @@ static void end_step(struct hs_core *c)
 {
     mode_of(c)->end_step(c);
     core_tree_step_end(c);
+    core_review_refusals(c);
     if (c->state.is_due)
         core_state_update(c);
 }

@@ -171,6 +171,7 @@ struct list_trust {
     int64_t grew_at, review_at; /* mono ms of the last new member, and of the next review */
     int64_t started_at;         /* mono ms when the wait began */
     int64_t peer_until;         /* mono ms until which a peer with a list counts as reachable */
+    int64_t cut_until;          /* mono ms until which the table has lacked room, or 0 */
     uint32_t members_n;         /* member count at the last review */
 };
 

@@ -15,7 +15,7 @@ uint16_t core_add_recorded_member(struct hs_core *c, struct source from, const s
     memcpy(id.hex, item->id, HS_ID_LEN);
     uint16_t ix = core_node_add(c, &id, HS_NODE_MASTER | (is_placed ? 0 : HS_NODE_NOADDR));
     if (ix == NIL16) {
-        core_note_id(c, HS_NOTE_TABLE_FULL, id.hex, from.ix, 0);
+        core_node_refuse(c, &id, from.ix);
         return NIL16;
     }
     if (is_placed)

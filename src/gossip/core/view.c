@@ -275,6 +275,8 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
         core_fleet_show(c, t);
     else
         core_list_show(c, now.mono.ms, place, t);
+    t->is_table_full = c->list.cut_until != 0;
+    t->has_list = t->has_list && !t->is_table_full;
     show_strangers(c, t);
     core_mesh_show_clock(c, place, t);
     core_old_peer_show(c, now.mono, &t->old_peer);

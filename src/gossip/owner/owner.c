@@ -29,6 +29,7 @@ static const char *const counter_names[HS_OWNER_COUNTERS] = {
     [HS_OWNER_ASK_REPORTS] = "ask_reports",
     [HS_OWNER_ASKS_EVICTED] = "asks_evicted",
     [HS_OWNER_COUNTS_INCOMPLETE] = "counts_incomplete",
+    [HS_OWNER_COUNTS_HELD] = "counts_held",
     [HS_OWNER_ASKS_REFUSED] = "asks_refused",
 };
 

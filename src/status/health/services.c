@@ -13,7 +13,12 @@ static void add_service_down(struct assessment *a, const struct hs_catalog_servi
 void health_judge_services(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
-    if (a->facts->owes_list && !t->has_list)
+    if (t->is_table_full)
+        health_add(a, HS_HEALTH_TABLE_FULL, NULL,
+                   "this node knows %u nodes and has no room for further members "
+                   "(cluster-nodes-max), so it lists no services, and asks fail",
+                   t->nodes_n);
+    else if (a->facts->owes_list && !t->has_list)
         health_add(a, HS_HEALTH_NO_LIST, NULL,
                    HS_CATALOG_NO_LIST ", so it lists no services, and DNS answers SERVFAIL");
     if (t->has_list && t->outdated_n > 0)

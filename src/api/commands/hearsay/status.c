@@ -105,7 +105,7 @@ static void put_status(const struct listing *l, const struct report *r)
                                        : h->report.counts[HS_HEALTH_OWNER_STALLED] > 0;
     char hash[17];
     snprintf(hash, sizeof(hash), "%016" PRIx64, hs_topo_hash(t));
-    hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 4U : 0U));
+    hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 7U : 0U));
     report_text(out, "state", is_stale ? "unknown" : t->ok ? "ok" : "fail");
     report_number(out, "monitors", l->a->conf.monitored != NULL);
     report_number(out, "watch-only", hs_conf_watches_only(&l->view->conf));
@@ -139,6 +139,11 @@ static void put_status(const struct listing *l, const struct report *r)
     /* Programs read the fields by position, so a new field goes to the end. */
     report_number(out, "outdated-members", l->view->topo->outdated_n);
     report_text(out, "load-state", hs_load_state_name(l->view->load_state));
+    if (t->is_fleet) {
+        report_number(out, "record-version", (int64_t)t->record_version);
+        report_number(out, "confirmed-version", (int64_t)t->confirmed_version);
+        report_number(out, "tolerate-failed", h->report.tolerated_max);
+    }
 }
 
 static const char *put_reply(const struct listing *l)

@@ -9,10 +9,6 @@
 
 #include <inttypes.h>
 
-/* A member's first count also builds its tree, which takes several round trips between zones.
- * Socket.IO counts before each request, and allows that 5 s. */
-enum { COUNT_TIMEOUT_MS = 3000 };
-
 /* Replies to an ask without a result. `err` is HS_CMD_OK if the message was published. */
 static void put_failure(struct session *s, enum hs_cmd_err err)
 {
@@ -59,7 +55,7 @@ static void put_result(struct hs_resp_sink *out, const struct hs_ask_result *res
 {
     uint32_t missing_n = result->members_n - result->confirmed_n;
 
-    hs_resp_map(out, 7);
+    hs_resp_map(out, 8);
     put_count(out, "members", result->members_n);
     put_count(out, "confirmed", result->confirmed_n);
     put_count(out, "subscribers", result->subscribers_n);
@@ -78,6 +74,10 @@ static void put_result(struct hs_resp_sink *out, const struct hs_ask_result *res
         hs_resp_array(out, 2);
         put_count(out, result->unanswered[i].name, result->unanswered[i].owed_n);
     }
+    hs_resp_bulk_str(out, "unasked");
+    hs_resp_array(out, result->unasked_n);
+    for (uint32_t i = 0; i < result->unasked_n; i++)
+        hs_resp_bulk_str(out, result->unasked[i]);
 }
 
 static void answer_asks(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
@@ -241,7 +241,7 @@ struct batch *commands_ask_counts(struct call *c)
         return NULL;
     for (size_t i = 2; i < c->argc; i++)
         memcpy(commands_batch_add(r, &channel, c->argv[i].n), c->argv[i].p, c->argv[i].n);
-    r->base.cmd.publish.ask.timeout_ms = COUNT_TIMEOUT_MS;
+    r->base.cmd.publish.ask.timeout_ms = HS_ASK_COUNT_TIMEOUT_MS;
     r->base.is_count = true;
     r->answer = answer_counts;
     c->s->asks = &r->base;

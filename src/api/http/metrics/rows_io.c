@@ -203,6 +203,8 @@ static const struct metrics_row rows[] = {
                "Frames that this node has received for its own asks."),
     COUNTER_OF(OWNER, "hearsay_owner_counts_incomplete_total", "", "", "counts_incomplete", 0,
                "Fleet-wide counts of PUBSUB NUMSUB that may have omitted a member."),
+    COUNTER_OF(OWNER, "hearsay_owner_counts_held_total", "", "", "counts_held", 0,
+               "Fleet-wide counts of PUBSUB NUMSUB that waited for their turn."),
     COUNTER_OF(OWNER, "hearsay_owner_asks_evicted_total", "", "", "asks_evicted", 0,
                "Unfinished asks of other nodes that this node has dropped for lack of room."),
 

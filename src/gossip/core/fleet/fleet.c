@@ -4,6 +4,8 @@
  */
 #include "fleet/fleet_calls.h"
 
+#include <hearsay/core_asks.h>
+
 enum { DRAIN_MS = 2000 }; /* time limit for flushing pub/sub, as outside a fleet */
 enum { LEAVE_TIMEOUTS = 2, LEAVE_MS_MAX = 10000 }; /* time to replace neighbours that are down */
 
@@ -137,11 +139,18 @@ static bool has_living_member(const struct hs_core *c)
     return false;
 }
 
+static bool is_last_member(const struct hs_core *c)
+{
+    return c->members.n == 1 + c->fleet.counts[MEMBER_LEFT];
+}
+
 /* A stopping process keeps its member list, or local clients would see all members disappear. */
 static void finish_leave(struct hs_core *c)
 {
     if (c->now.mono.ms < c->fleet.released_at && has_living_member(c))
         return;
+    c->fleet.is_leave_confirmed = c->mesh.confirmed_version >= c->mesh.entries[SELF].version ||
+                                  (is_last_member(c) && fleet_awaited_n(c) == 0);
     core_life_event(c, LIFE_RELEASED);
     core_note(c, HS_NOTE_LEFT, HS_NIL, c->own.grace_ms != 0 ? SELF : HS_NIL, c->own.grace_ms);
     core_act(c, HS_ACT_LEFT);
@@ -185,12 +194,24 @@ void core_fleet_step_end(struct hs_core *c)
     core_life_event(c, is_linked(c) ? LIFE_LINKED : LIFE_ISOLATED);
 }
 
+/* A member that has left has told all that it will tell. */
+static void show_receipt(const struct hs_core *c, struct hs_topo *t)
+{
+    bool has_left = c->own.life == HS_LIFE_LEFT;
+    bool is_done =
+        has_left ? c->fleet.is_leave_confirmed : is_last_member(c) && hs_core_knows_audience(c);
+
+    t->record_version = c->mesh.entries[SELF].version + (has_left || c->mesh.is_own_due);
+    t->confirmed_version = is_done ? t->record_version : c->mesh.confirmed_version;
+}
+
 /* Fills in what a snapshot shows of this node's place in the fleet. */
 void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
 {
     const struct fleet *f = &c->fleet;
 
     t->has_list = core_list_is_complete(c);
+    show_receipt(c, t);
     t->is_catching_up = f->restart.is_catching_up;
     t->is_rejoining = fleet_is_rejoining(c);
     t->kept_n = f->counts[MEMBER_KEPT];

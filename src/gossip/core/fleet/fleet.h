@@ -211,6 +211,7 @@ struct fleet {
     bool was_removed;            /* the fleet removed this node, which has not rejoined yet */
     bool was_ever_removed;       /* as was_removed, but a rejoin does not clear it */
     bool is_rejected;            /* a TLS handshake has failed since this node last joined */
+    bool is_leave_confirmed;     /* by another member, unless there was none */
     bool is_stopping;            /* the process exits once it has left the fleet */
     bool stops_in_service;       /* that stop did not follow a leave */
     bool is_unlisted, is_cloned; /* removed by the fleet; duplicate ID. Handled at step end. */

@@ -136,6 +136,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
         if (n->flags == 0)
             fleet_zone_link_suppress(c, n);
         n->flags = flags;
+        core_receipt_read(c, n, (flags & HS_MESH_REPLY) != 0, hash);
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
         if (fleet_has_table(c, n, hash))
             fleet_restart_table_arrived(c, ix);
@@ -213,6 +214,8 @@ void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_i
 {
     HS_ASSERT(core_is_departing(c));
     if (status->small == HS_MESH_FAIL && status->number == c->mesh.entries[SELF].version &&
-        !c->mesh.must_refute && !past_of(c, sender)->has_left)
+        !c->mesh.must_refute && !past_of(c, sender)->has_left) {
         c->fleet.released_at = sooner(c->fleet.released_at, c->now.mono.ms + LINGER_MS);
+        c->mesh.confirmed_version = status->number;
+    }
 }

@@ -87,7 +87,8 @@ struct neighbour {
     int64_t differs_at; /* mono ms the neighbour's member list began to differ, or 0 */
     uint64_t members;   /* hash of the member list in the neighbour's last frame */
     uint64_t gate_arc;  /* the origins for which the neighbour is a gate (zone_gates.c), or 0 */
-    uint32_t owed_n;    /* members with pending updates */
+    uint64_t receipt_version; /* of this node's record, which the next reply confirms; or 0 */
+    uint32_t owed_n;          /* members with pending updates */
     struct peer_clock {
         bool is_missing;   /* in the last frame, so the peer's release is too old */
         int32_t ahead_s;   /* of this node's clock, in the neighbour's last frame */
@@ -163,10 +164,11 @@ struct mesh {
     int64_t alarm_until;    /* mono ms until which a new suspicion suggests that gates are lost */
     uint64_t gate_arc;      /* the origins for which this node is a gate; 0 if unknown */
     uint64_t heard_version; /* highest version of this node's entry seen from others */
-    uint64_t own_epoch;     /* this node's config epoch as of c->hdr */
-    uint64_t own_ask;       /* epoch in which this node's record requests votes, or 0 */
-    uint64_t vote_floor;    /* no votes up to this epoch (rule 26) */
-    int64_t changed_at;     /* mono ms of the last change of an entry */
+    uint64_t confirmed_version; /* of this node's record, which another member is known to have */
+    uint64_t own_epoch;         /* this node's config epoch as of c->hdr */
+    uint64_t own_ask;           /* epoch in which this node's record requests votes, or 0 */
+    uint64_t vote_floor;        /* no votes up to this epoch (rule 26) */
+    int64_t changed_at;         /* mono ms of the last change of an entry */
     struct flush_timer urgent, routine;
     struct ring rings[RINGS];
     struct entry *entries; /* indexed by node */

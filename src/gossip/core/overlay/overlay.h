@@ -147,6 +147,10 @@ void core_tags_set_own(struct hs_core *c, const char *text);
 bool core_services_set_own(struct hs_core *c, const struct hs_offer *offer);
 bool core_services_set_drained(struct hs_core *c, bool is_drained);
 
+/* own_receipts.c */
+void core_receipt_expect(struct hs_core *c, struct neighbour *n);
+void core_receipt_read(struct hs_core *c, struct neighbour *n, bool is_reply, uint64_t hash);
+
 /* own_record.c */
 bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced);
 

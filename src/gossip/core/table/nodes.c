@@ -65,6 +65,26 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
         c->hdr_due = true;
 }
 
+/* Call when a member that another node lists finds no room. That node offers the member again
+ * within a few heartbeats, so the list stays cut for as long as the member is missing. */
+void core_node_refuse(struct hs_core *c, const struct hs_node_id *id, uint16_t sender)
+{
+    enum { CUT_TIMEOUTS = 4 };
+
+    core_note_id(c, HS_NOTE_TABLE_FULL, id->hex, sender, 0);
+    if (c->list.cut_until == 0)
+        core_changed(c);
+    c->list.cut_until = c->now.mono.ms + CUT_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+}
+
+void core_review_refusals(struct hs_core *c)
+{
+    if (c->list.cut_until == 0 || c->now.mono.ms < c->list.cut_until)
+        return;
+    c->list.cut_until = 0;
+    core_changed(c);
+}
+
 /* Adds a node without links, slots or address. Returns NIL16 if the table is full. */
 uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t flags)
 {

@@ -246,6 +246,8 @@ uint32_t core_member_rank(const struct hs_core *c, uint16_t ix);
 void core_node_account(struct hs_core *c, uint16_t ix, int sign);
 void core_node_peer(struct hs_core *c, uint16_t ix, enum peer peer);
 void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clear);
+void core_node_refuse(struct hs_core *c, const struct hs_node_id *id, uint16_t sender);
+void core_review_refusals(struct hs_core *c);
 uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t flags);
 void core_node_rename(struct hs_core *c, uint16_t ix, const uint8_t *id);
 void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master);

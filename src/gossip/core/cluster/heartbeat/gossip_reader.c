@@ -154,7 +154,7 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
     memcpy(id.hex, g + HS_G_ID, HS_ID_LEN);
     ix = core_node_add(c, &id, one_role(flags & kept));
     if (ix == NIL16) {
-        core_note_id(c, HS_NOTE_TABLE_FULL, id.hex, sender, 0);
+        core_node_refuse(c, &id, sender);
         return;
     }
     core_node_address(c, ix, ip, hs_get16(g + HS_G_PORT), hs_get16(g + HS_G_PPORT),

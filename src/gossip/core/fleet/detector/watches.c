@@ -39,11 +39,12 @@ void fleet_linger(struct hs_core *c, uint16_t ix)
 /* Sends a heartbeat to a neighbour, unless a request is pending. */
 void fleet_send_heartbeat(struct hs_core *c, uint16_t ix)
 {
-    const struct neighbour *n = core_neighbour_of(c, ix);
+    struct neighbour *n = core_neighbour_of(c, ix);
     struct watch *w = fleet_watch_of(c, ix);
 
     if (n == NULL || w == NULL || c->hot[ix].ping_sent != 0 || w->closes_at != 0)
         return;
+    core_receipt_expect(c, n);
     set_request(c, w, c->now.mono.ms);
     core_mesh_send(c, n->link, HS_MESH_WANTS_REPLY, HS_MESH_HDR_LEN);
     c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
