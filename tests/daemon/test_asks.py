@@ -58,7 +58,8 @@ class Fleet(AskCase):
                         resp.encode("PUBLISH", "order", "c"))
             self.assertEqual([client.read() for _ in range(3)],
                              [2, ["members", 5, "confirmed", 5, "subscribers", 4, "missing", [],
-                                  "replies", [], "truncated", 0, "unanswered", []], 2])
+                                  "replies", [], "truncated", 0, "unanswered", [], "unasked", []],
+                              2])
         for inbox in inboxes:
             self.assertEqual([inbox.read()[2] for _ in range(3)], ["a", "b", "c"])
 
@@ -107,7 +108,7 @@ class Fleet(AskCase):
         words = "ask", "silent", "m", "--replies", "--timeout", "2s"
         self.assertRegex(ctl(self.nodes[0], *words).stdout, r"UNANSWERED +SUBSCRIBERS\nn2 +1\n")
         got = json.loads(ctl(self.nodes[0], "--json", *words).stdout)
-        self.assertEqual((got["ok"], got["unanswered"]), (True, [{"name": "n2", "count": 1}]))
+        self.assertEqual((got["ok"], got["unanswered"]), (False, [{"name": "n2", "count": 1}]))
 
     def test_a_client_that_half_closes_gets_its_result(self):
         asker = self.begin(self.nodes[0], "c", "m")
@@ -138,15 +139,15 @@ class Fleet(AskCase):
             self.assertIn("NOPERM", client.text("HEARSAY", "ASK", "theirs", "m"))
             self.assertEqual(result(client.call("HEARSAY", "ASK", "mine", "m"))["members"], 5)
 
-    def test_numsub_counts_the_fleet_only_on_request(self):
+    def test_numsub_counts_the_fleet_unless_the_scope_is_local(self):
         for node in self.nodes[:2] * 2:
             self.subscribe(node, "room")
         inbox = self.enterContext(self.nodes[3].client())
         inbox.call("PSUBSCRIBE", "*")
         node, words = self.nodes[0], ("PUBSUB", "NUMSUB", "room", "none")
-        self.assertEqual(node.call(*words), ["room", 2, "none", 0])
-        node.call("CONFIG", "SET", "pubsub-count-scope", "fleet")
-        self.addCleanup(node.call, "CONFIG", "SET", "pubsub-count-scope", "local")
+        self.nodes[1].call("CONFIG", "SET", "pubsub-count-scope", "local")
+        self.addCleanup(self.nodes[1].call, "CONFIG", "SET", "pubsub-count-scope", "fleet")
+        self.assertEqual(self.nodes[1].call(*words), ["room", 2, "none", 0])
         self.assertEqual(node.call(*words), ["room", 4, "none", 0])
         self.assertEqual(node.call("PUBSUB", "NUMSUB"), [])
         self.assertEqual(node.call("PUBSUB", "NUMSUB", *["room"] * 1100), ["room", 4] * 1100)
@@ -167,7 +168,7 @@ class Fleet(AskCase):
         self.answer(self.nodes[4], "echo", "yes")
         words = "ask", "echo", question, "--replies", "--timeout", "30s"
         got = json.loads(ctl(self.nodes[0], "--json", *words).stdout)
-        self.assertEqual([got[k] for k in ("ok", "subscribers", "missing")], [True, 4, []])
+        self.assertEqual([got[k] for k in ("failed", "subscribers", "missing")], [1, 4, []])
         same, short, endless = got["replies"]
         self.assertEqual((same["value"], sorted(same["members"])), (question, ["n1", "n2"]))
         self.assertEqual(short, {"value": "fine", "count": 1, "members": ["n3"]})

@@ -111,7 +111,7 @@ class Peers(Scripts):
 
         self.assertEqual(self.nodes[0].stop(), 0)
         self.wait(lambda: "fail" in self.view(self.nodes[1])[a][2])
-        self.assertIn("no replica that works", self.hand_over(self.nodes[1]))
+        self.assertIn("no replica that works", self.hand_over(self.nodes[1], status=1))
 
     def test_a_node_that_leaves_is_not_met_until_its_next_start(self):
         def sizes():

@@ -86,12 +86,12 @@ class Profile(lib.Case):
         node = self.keep(Node())
         env = dict(os.environ, HEARSAY_PORT=str(node.start().port))
         self.assertEqual(node.call("cluster", "addslots", 1), "OK")
-        for words, says in ((["deploy/alive"], ""),
-                            (["deploy/kubernetes/hand-over", "3"], "no replica that works")):
+        for words, code, says in ((["deploy/alive"], 0, ""),
+                                  (["deploy/kubernetes/hand-over", "3"], 1, "no replica")):
             done = subprocess.run([ROOT / words[0], *words[1:]], env=env, timeout=60, text=True,
                                   stdin=subprocess.DEVNULL, capture_output=True, check=False,
                                   preexec_fn=under(PROFILE, seccomp.KILL_PROCESS))
-            self.assertEqual((done.returncode, done.stderr), (0, ""), words)
+            self.assertEqual((done.returncode, done.stderr), (code, ""), words)
             self.assertIn(says, done.stdout)
 
     def test_alive_is_false_when_nobody_answers(self):

@@ -29,6 +29,13 @@ class SendCommand(lib.Case):
                 self.assertTrue(ours)
                 self.assertEqual(ours.rstrip(), theirs.rstrip(), (password, words))
 
+    def test_an_error_reply_gives_the_status_1(self):
+        node = self.keep(Node()).start()
+        for word, code in ("ping", 0), ("unknown", 1):
+            client = start(CLIENT, node.port, word, REDISCLI_AUTH="unneeded")
+            client.communicate()
+            self.assertEqual(client.returncode, code, word)
+
     def test_a_password_file_replaces_the_variable(self):
         node = self.keep(Node("--requirepass", PASSWORD + " ")).start()
         file = self.directory() / "password"

@@ -3,6 +3,7 @@
  * A subscribed connection cannot send other commands, so each reply gets its own connection.
  */
 #include "ctl.h"
+#include "notices.h"
 #include "program.h"
 
 #include "hearsay/wire.h"
@@ -17,8 +18,6 @@
 
 enum { RECONNECT_MS = 250, REAP_MS = 1, EXIT_POLL_MS = 20 };
 enum { RUN_MS = 60000 }; /* no ask waits longer */
-
-static const char cut_notice[] = "\n[hearsayctl has cut this reply]";
 
 struct output {
     char bytes[HS_ASK_VALUE_MAX + 2]; /* a newline, and one byte that shows an excess */
@@ -64,7 +63,8 @@ static bool read_output(int fd, pid_t pid, struct output *out, int64_t until_ms)
     return false;
 }
 
-static void await_program(pid_t pid, const char *name, int64_t until_ms)
+/* Returns the program's status, as a shell does. */
+static int await_program(pid_t pid, const char *name, int64_t until_ms)
 {
     int status = 0;
     while (waitpid(pid, &status, WNOHANG) == 0) {
@@ -72,9 +72,21 @@ static void await_program(pid_t pid, const char *name, int64_t until_ms)
             kill(pid, SIGKILL);
         sleep_ms(REAP_MS);
     }
+    status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
     if (status != 0)
-        warn("'%s' ended with status %d", name,
-             WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+        warn("'%s' ended with status %d", name, status);
+    return status;
+}
+
+/* The notice gets a line of its own, and displaces the end of a long output. */
+static void add_notice(struct output *out, const char *notice)
+{
+    size_t n = strlen(notice);
+    out->n = (size_t)hs_min((int64_t)out->n, HS_ASK_VALUE_MAX - (int64_t)n - 1);
+    if (out->n > 0)
+        out->bytes[out->n++] = '\n';
+    memcpy(out->bytes + out->n, notice, n);
+    out->n += n;
 }
 
 static void run_program(char **argv, const char *input, size_t n, struct output *out)
@@ -88,13 +100,14 @@ static void run_program(char **argv, const char *input, size_t n, struct output 
     close(ends[1]);
     bool is_whole = read_output(ends[0], pid, out, until_ms);
     close(ends[0]);
-    await_program(pid, argv[0], until_ms);
+    int status = await_program(pid, argv[0], until_ms);
+    char failure[64];
+    snprintf(failure, sizeof(failure), NOTICE_FAILED, status);
     out->n -= out->n > 0 && out->bytes[out->n - 1] == '\n';
-    if (is_whole && out->n <= HS_ASK_VALUE_MAX)
-        return;
-    out->n = (size_t)hs_min((int64_t)out->n, HS_ASK_VALUE_MAX - (int64_t)strlen(cut_notice));
-    memcpy(out->bytes + out->n, cut_notice, strlen(cut_notice));
-    out->n += strlen(cut_notice);
+    if (!is_whole || out->n > HS_ASK_VALUE_MAX)
+        add_notice(out, NOTICE_CUT);
+    else if (status != 0)
+        add_notice(out, failure);
 }
 
 /* The output may contain any bytes, so it cannot be a word of hs_remote_call(). */

@@ -89,7 +89,7 @@ static bool has_collision(const int64_t *epochs, uint32_t shards)
 }
 
 /* Every node knows its own role, so equal hashes mean that every node knows every role. In a small
- * cluster, a collision of epochs prolongs the wait, but does not fail the command. */
+ * cluster, the masters' epochs must differ too. */
 void await_agreement(const struct plan *p, const struct options *o)
 {
     char hash[HASH_LEN] = "";
@@ -109,8 +109,12 @@ void await_agreement(const struct plan *p, const struct options *o)
         agreeing = !is_ok ? 0 : is_same ? agreeing + 1 : 1;
         i = is_ok ? (i + 1) % p->seats_n : i;
         progress("Waiting for agreement: %u of %u nodes", agreeing, p->seats_n);
-        if (agreeing == p->seats_n && takes_epochs(p) && has_collision(epochs, p->shards_n) &&
-            hs_clock().mono.ms < until) {
+        if (agreeing == p->seats_n && takes_epochs(p) && has_collision(epochs, p->shards_n)) {
+            if (hs_clock().mono.ms >= until)
+                die(EXIT_REFUSED,
+                    "all roles are assigned, but after %s some masters still share a config epoch. "
+                    "Run create again to keep waiting.",
+                    duration_text(o->wait_ms));
             agreeing = 0;
             sleep_ms(POLL_MS);
         }

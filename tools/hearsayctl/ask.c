@@ -1,5 +1,6 @@
 /* ask.c - the ask command: publishes a message, and shows who has confirmed it and replied. */
 #include "ctl.h"
+#include "notices.h"
 
 #include "hearsay/wire.h"
 
@@ -39,6 +40,32 @@ static int64_t replies_in(struct hs_reply result)
     for (struct answer a; shift_answer(&list, &a);)
         n += a.count.number;
     return n;
+}
+
+static bool ends_with_notice(const struct hs_reply *value)
+{
+    const char *newline = value->n > 0 ? memrchr(value->text, '\n', value->n) : NULL;
+    size_t off = newline != NULL ? (size_t)(newline + 1 - value->text) : 0;
+    return value->n - off > strlen(NOTICE_START) && value->text[value->n - 1] == ']' &&
+           memcmp(value->text + off, NOTICE_START, strlen(NOTICE_START)) == 0;
+}
+
+/* The replies whose program has failed, or was cut off. */
+static int64_t failures_in(struct hs_reply result)
+{
+    struct hs_reply list = reply_field(result, "replies");
+    int64_t n = 0;
+    for (struct answer a; shift_answer(&list, &a);)
+        n += ends_with_notice(&a.value) ? a.count.number : 0;
+    return n;
+}
+
+static void json_unasked(struct hs_reply list)
+{
+    json_open("unasked", '[');
+    for (struct hs_reply name; hs_reply_shift(&list, &name);)
+        json_text(NULL, name.text, name.n);
+    json_close(']');
 }
 
 static void json_unanswered(struct hs_reply list)
@@ -84,6 +111,8 @@ static void print_json(struct hs_reply result, bool ok)
     json_close(']');
     json_bool("truncated", reply_field(result, "truncated").number != 0);
     json_unanswered(reply_field(result, "unanswered"));
+    json_unasked(reply_field(result, "unasked"));
+    json_number("failed", failures_in(result));
     json_close('}');
 }
 
@@ -181,6 +210,18 @@ static void print_unanswered(struct hs_reply list)
     table_print(&t);
 }
 
+static void print_unasked(struct hs_reply list)
+{
+    struct table t;
+    say_end();
+    table_init(&t, WORDS("NOT ASKED", "REASON"));
+    for (struct hs_reply name; hs_reply_shift(&list, &name);) {
+        table_add(&t, PLAIN, "%.*s", REPLY_TEXT(name));
+        table_add(&t, YELLOW, "failed before the ask");
+    }
+    table_print(&t);
+}
+
 static void print_text(struct hs_reply result, bool ok, bool wants_replies)
 {
     int64_t subscribers_n = reply_field(result, "subscribers").number;
@@ -196,12 +237,37 @@ static void print_text(struct hs_reply result, bool ok, bool wants_replies)
                  plural((size_t)subscribers_n));
     if (is_truncated)
         say_line(YELLOW, "The replies exceeded a limit, so some replies or names are not listed");
+    if (failures_in(result) > 0)
+        say_line(RED, "The program of %" PRId64 " subscriber%s failed, or its reply was cut",
+                 failures_in(result), plural((size_t)failures_in(result)));
     if (reply_field(result, "replies").number > 0)
         print_replies(reply_field(result, "replies"));
     if (reply_field(result, "missing").number > 0)
         print_missing(reply_field(result, "missing"));
     if (reply_field(result, "unanswered").number > 0)
         print_unanswered(reply_field(result, "unanswered"));
+    if (reply_field(result, "unasked").number > 0)
+        print_unasked(reply_field(result, "unasked"));
+}
+
+/* A user who may not read the tolerance has none. */
+static bool tolerates(const struct options *o, int64_t failed_n)
+{
+    struct server s; /* a further call on the ask's connection would overwrite its result */
+    struct hs_reply status;
+    server_open(&s, o, NULL, 0);
+    bool ok = HS_REMOTE_CALL(&s.remote, &status, "HEARSAY", "STATUS", "MYSELF") == 0 &&
+              failed_n <= reply_field(status, "tolerate-failed").number;
+    server_close(&s);
+    return ok;
+}
+
+/* A truncated result may hide a failed program. */
+static bool is_whole(struct hs_reply result)
+{
+    return reply_field(result, "missing").number == 0 &&
+           reply_field(result, "unanswered").number == 0 &&
+           reply_field(result, "truncated").number == 0 && failures_in(result) == 0;
 }
 
 enum exit_status run_ask(const struct options *o)
@@ -215,7 +281,8 @@ enum exit_status run_ask(const struct options *o)
     struct hs_reply result = server_call(&s, words, sizeof(words) / sizeof(words[0]) - !o->replies);
     if (reply_field(result, "missing").type != HS_REPLY_ARRAY)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY ASK", s.address);
-    bool ok = reply_field(result, "missing").number == 0;
+    int64_t unasked_n = reply_field(result, "unasked").number;
+    bool ok = is_whole(result) && (unasked_n == 0 || tolerates(o, unasked_n));
     if (output_is_json())
         print_json(result, ok);
     else

@@ -42,8 +42,8 @@ const struct command commands[] = {
     {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
      "The members must match all filters. The states are ok, pfail, fail and left. --state\n"
      "unstable selects the pfail members that keep failing. With a guard, the members are the\n"
-     "guards and agents. A warning on standard error says if the node has not joined, or if its\n"
-     "list may be incomplete.",
+     "guards and agents. The exit status is 1 if the node has not joined, or if its list may be\n"
+     "incomplete.",
      "members --tag service=web --state ok"},
     {"tag", " set|del TAG...", "", 2, INT_MAX, run_tag, "Change the tags of the node.",
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
@@ -61,7 +61,9 @@ const struct command commands[] = {
      "With --tag, the states are those of the name TAG.NAME.service.",
      "services web --state failing"},
     {"drain", "", "", 0, 0, run_drain, "Take the node's services out of rotation.",
-     "The services stay drained until 'undrain', also across a restart of the node.", "drain"},
+     "The services stay drained until 'undrain', also across a restart of the node. The exit\n"
+     "status is 1 if no other member confirms the change within 10s.",
+     "drain"},
     {"undrain", "", "", 0, 0, run_drain, "Put the node's services back into rotation.",
      "A service gets traffic again if its check passes.", "undrain"},
     {"watch", " NAME -- COMMAND", "G", 2, INT_MAX, run_service_watch,
@@ -78,13 +80,17 @@ const struct command commands[] = {
     {"ask", " CHANNEL MESSAGE", "Z", 2, 2, run_ask,
      "Publish a message, and show which members have it.",
      "Waits until every member has confirmed or failed, or for --timeout (at most 1m). The exit\n"
-     "status is 1 if a member is missing. A table shows four names for each reply, and --json all.",
+     "status is 1 if a member or a reply is missing, if a program of 'answer' has failed, or if\n"
+     "more members had failed before than fleet-tolerate-failed allows. A table shows four names\n"
+     "for each reply, and --json all.",
      "ask version nginx --replies"},
     {"answer", " CHANNEL -- CMD", "", 2, INT_MAX, run_answer,
      "Run a command for each question, and reply with its output.",
      "The command reads the message on standard input. It runs for one message at a time, without\n"
-     "a shell, and for at most 1m. The reply is its output without the last newline, whatever its\n"
-     "exit status. A message that wants no reply runs the command too.",
+     "a shell, and for at most 1m. The reply is its output without the last newline. If the\n"
+     "command fails, a further line has its status. A message that wants no reply runs the "
+     "command\n"
+     "too.",
      "answer version -- ./print-version"},
     {"leave", "", "y!", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
      "A fleet member announces its leave over the bus. Any other node hands over its slots, and\n"

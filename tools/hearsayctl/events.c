@@ -93,8 +93,10 @@ enum exit_status run_events(const struct options *o)
     cluster_parse(&self, &s, server_call(&s, WORDS("HEARSAY", "STATUS", "MYSELF")));
     int64_t oldest = self.events_oldest, newest = self.events_newest;
     int64_t seq = newest - o->last > oldest ? newest - o->last : oldest;
+    bool is_whole;
     for (;;) {
-        if (!print_since(&s, o, &seq, self.is_fleet))
+        is_whole = print_since(&s, o, &seq, self.is_fleet);
+        if (!is_whole)
             fputs("hearsayctl: some events were overwritten before they could be read\n", stderr);
         if (!o->follow || fflush(stdout) != 0)
             break;
@@ -102,5 +104,5 @@ enum exit_status run_events(const struct options *o)
     }
     cluster_free(&self);
     server_close(&s);
-    return EXIT_OK;
+    return is_whole ? EXIT_OK : EXIT_REFUSED;
 }

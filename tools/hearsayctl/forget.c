@@ -4,6 +4,7 @@
  * keep counting, so nothing is changed while any guard still gets answers from it.
  */
 #include "member.h"
+#include "receipt.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -100,6 +101,15 @@ static bool may_be_running(const struct cluster *c, const struct node *n)
     return n->state == NODE_PFAIL && c->nodes_n > 2;
 }
 
+/* Whether a third member may be running, and so still lists the lost member. */
+static bool has_bystander(const struct cluster *c, const struct node *lost)
+{
+    uint32_t n = 0;
+    for (const struct node *other = c->nodes; other < c->nodes + c->nodes_n; other++)
+        n += other != lost && other->state <= NODE_PFAIL;
+    return n > 1;
+}
+
 /* hearsayd nodes spread the removal by gossip, but Redis before 7.2 ignores that gossip. */
 static enum exit_status forget_member(struct server *s, struct cluster *c, const char *name)
 {
@@ -126,6 +136,11 @@ static enum exit_status forget_member(struct server *s, struct cluster *c, const
             "CLUSTER FORGET %s.",
             name, lost->id);
     server_call(s, WORDS("CLUSTER", "FORGET", lost->id));
+    if (has_bystander(c, lost) && !receipt_await_contact(s))
+        die(EXIT_REFUSED,
+            "%s has forgotten %s, but no other member answers that node. Run forget on another "
+            "member.",
+            s->address, name);
     snprintf(message, sizeof(message), "The cluster forgets %s (%s).%s", lost->address, lost->id,
              c->is_fleet
                  ? ""

@@ -332,7 +332,7 @@ enum exit_status run_keys(const struct options *o)
     count_keys(&s);
     if (s.keys_n == 0)
         die(EXIT_REFUSED, "%s has no cluster-key-file, or has left its fleet", server.address);
-    bool agree = s.standing.has_list && s.keys[0].first_n == s.members_n;
+    bool agree = standing_is_sound(&s.standing) && s.keys[0].first_n == s.members_n;
     for (uint32_t i = 0; i < s.keys_n; i++)
         agree = agree && s.keys[i].held_n == s.members_n;
     agree = agree && (o->expect == NULL || count_differing(&s) == 0);

@@ -7,6 +7,7 @@
  * interruption.
  */
 #include "membership.h"
+#include "receipt.h"
 
 #include <string.h>
 
@@ -133,6 +134,19 @@ static void await_handover(const struct options *o, struct cluster *c)
     }
 }
 
+/* A member that leaves at the same time takes a new ID, and then lists nobody. */
+static bool has_new_id(const struct options *o, const struct node *n)
+{
+    struct server s;
+    struct hs_reply reply;
+    if (n->state != NODE_OK || !server_try_open(&s, o, n->ip, n->admin_port))
+        return false;
+    bool has = HS_REMOTE_CALL(&s.remote, &reply, "CLUSTER", "MYID") == 0 && reply.n == HS_ID_LEN &&
+               reply.type != HS_REPLY_ERROR && !hs_reply_equals(&reply, n->id);
+    server_close(&s);
+    return has;
+}
+
 static bool tell_to_forget(const struct options *o, const struct cluster *c, struct node *n)
 {
     struct server s;
@@ -148,13 +162,15 @@ static bool tell_to_forget(const struct options *o, const struct cluster *c, str
 /* Returns how many members could not be told, and the first of them. */
 static uint32_t tell_all(const struct options *o, struct cluster *c, const struct node **missed)
 {
-    uint32_t missed_n = 0;
+    uint32_t told_n = 0, missed_n = 0;
     for (uint32_t i = 1; i < c->nodes_n; i++) {
         progress("Telling the members: %u of %u", i, c->nodes_n - 1);
-        if (!tell_to_forget(o, c, &c->nodes[i]) && missed_n++ == 0)
+        if (tell_to_forget(o, c, &c->nodes[i]))
+            told_n++;
+        else if (!has_new_id(o, &c->nodes[i]) && missed_n++ == 0)
             *missed = &c->nodes[i];
     }
-    if (missed_n > 0 && missed_n == c->nodes_n - 1)
+    if (told_n == 0 && c->nodes_n > 1)
         die(EXIT_REFUSED, "no other member accepted CLUSTER FORGET. The node has no slots and is "
                           "watch-only now. Run leave again.");
     return missed_n;
@@ -175,7 +191,8 @@ static bool give_up_slots(struct server *s, const struct options *o, struct clus
     return true;
 }
 
-static void leave(struct server *s, const struct options *o, struct cluster *c,
+/* Returns whether every member was told. */
+static bool leave(struct server *s, const struct options *o, struct cluster *c,
                   char message[MESSAGE_LEN])
 {
     const char *was_watch_only = c->is_watch_only ? "yes" : "no";
@@ -200,23 +217,29 @@ static void leave(struct server *s, const struct options *o, struct cluster *c,
                  " %u member%s could not be told, such as %s. If a member still lists the node "
                  "later, send it CLUSTER FORGET %s.",
                  missed_n, plural(missed_n), missed->address, self->id);
+    return missed_n == 0;
 }
 
-/* A fleet member announces its own leave over the bus. */
-static void leave_fleet(struct server *s, char message[MESSAGE_LEN])
+/* A fleet member announces its own leave over the bus. Returns whether a member has heard it. */
+static bool leave_fleet(struct server *s, char message[MESSAGE_LEN])
 {
+    struct hs_reply status;
     server_call(s, WORDS("HEARSAY", "LEAVE"));
     for (int64_t until = hs_clock().mono.ms + SETTLE_MS;; sleep_ms(POLL_MS)) {
-        struct hs_reply life =
-            reply_field(server_call(s, WORDS("HEARSAY", "STATUS", "MYSELF")), "life");
+        status = server_call(s, WORDS("HEARSAY", "STATUS", "MYSELF"));
+        struct hs_reply life = reply_field(status, "life");
         if (hs_reply_equals(&life, "left"))
             break;
         if (hs_clock().mono.ms > until)
             die(EXIT_REFUSED, "after %s, %s has not left. Read its log.", duration_text(SETTLE_MS),
                 s->address);
     }
-    snprintf(message, MESSAGE_LEN,
-             "%s has left the fleet, and can be stopped. A restart joins it again.", s->address);
+    snprintf(message, MESSAGE_LEN, "%s has left the fleet, %s", s->address,
+             receipt_is_in(status)
+                 ? "and can be stopped. A restart joins it again."
+                 : "but no other member has confirmed that. They will show it as failed, until "
+                   "they reap it or 'hearsayctl forget' removes it.");
+    return receipt_is_in(status);
 }
 
 enum exit_status run_leave(const struct options *o)
@@ -230,13 +253,14 @@ enum exit_status run_leave(const struct options *o)
     server_open(&s, o, NULL, 0);
     read_view(&s, &c);
     check_may_leave(&s, &c);
+    bool ok = true;
     if (c.is_fleet)
-        leave_fleet(&s, message);
+        ok = leave_fleet(&s, message);
     else if (c.nodes_n > 1)
-        leave(&s, o, &c, message);
+        ok = leave(&s, o, &c, message);
     else
         snprintf(message, sizeof(message), "%s is not in a cluster with other nodes.", s.address);
     cluster_free(&c);
     server_close(&s);
-    return say_outcome(true, message);
+    return say_outcome(ok, message);
 }

@@ -115,12 +115,12 @@ static void print_members(const struct member *members, size_t n, const struct s
     struct table t;
     if (output_is_json()) {
         json_open(NULL, '{');
-        json_bool("ok", true);
+        json_bool("ok", standing_is_sound(standing));
         json_open("members", '[');
         for (size_t i = 0; i < n; i++)
             print_json(&members[i]);
         json_close(']');
-        json_bool("complete", standing->has_list);
+        json_bool("complete", standing_is_sound(standing));
         json_close('}');
     } else if (n == 0) {
         say_line(PLAIN, "No member matches");
@@ -149,5 +149,5 @@ enum exit_status run_members(const struct options *o)
     standing_warn(&standing, &s);
     free(members);
     server_close(&s);
-    return EXIT_OK;
+    return standing_is_sound(&standing) ? EXIT_OK : EXIT_REFUSED;
 }

@@ -1,5 +1,6 @@
 /* services.c - the commands services, drain and undrain. */
 #include "membership.h"
+#include "receipt.h"
 #include "standing.h"
 
 #include "hearsay/selection.h"
@@ -200,7 +201,11 @@ enum exit_status run_services(const struct options *o)
     const char *words[SERVICES_WORDS_MAX];
     struct server s;
     server_open(&s, o, NULL, 0);
-    int64_t outdated_n = standing_ask(&s).outdated_n;
+    struct standing standing = standing_ask(&s);
+    int64_t outdated_n = standing.outdated_n;
+    bool ok = outdated_n == 0 && standing.not_joined[0] == '\0';
+    if (standing.not_joined[0] != '\0')
+        warn("%s: %s", s.address, standing.not_joined);
     if (outdated_n > 0)
         warn("the list may be incomplete, because %s lacks the newest instances of %" PRId64
              " member%s",
@@ -210,8 +215,8 @@ enum exit_status run_services(const struct options *o)
     struct hs_reply list = server_call(&s, words, services_request(o, words));
     if (output_is_json()) {
         json_open(NULL, '{');
-        json_bool("ok", true);
-        if (outdated_n > 0)
+        json_bool("ok", ok);
+        if (!ok)
             json_bool("complete", false);
         (o->summary ? json_summary : json_instances)(list);
         json_close('}');
@@ -223,7 +228,7 @@ enum exit_status run_services(const struct options *o)
         say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");
     }
     server_close(&s);
-    return EXIT_OK;
+    return ok ? EXIT_OK : EXIT_REFUSED;
 }
 
 enum exit_status run_drain(const struct options *o)
@@ -235,8 +240,7 @@ enum exit_status run_drain(const struct options *o)
             name);
     server_open(&s, o, NULL, 0);
     server_call(&s, WORDS("HEARSAY", name));
-    server_close(&s);
-    return say_outcome(true, strcmp(name, "drain") == 0
-                                 ? "The node's services are out of rotation until 'undrain'"
-                                 : "The node's passing services are back in rotation");
+    return receipt_report(&s, strcmp(name, "drain") == 0
+                                  ? "The node's services are out of rotation until 'undrain'"
+                                  : "The node's passing services are back in rotation");
 }

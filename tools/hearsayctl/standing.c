@@ -31,12 +31,18 @@ void standing_update(struct standing *standing, struct hs_reply members)
         standing->has_list = false;
 }
 
+bool standing_is_sound(const struct standing *standing)
+{
+    return standing->has_list && standing->not_joined[0] == '\0';
+}
+
 void standing_warn(const struct standing *standing, const struct server *s)
 {
     if (standing->not_joined[0] != '\0')
         warn("%s: %s", s->address, standing->not_joined);
     if (!standing->has_list)
-        warn("the list may be incomplete, because %s has not yet received the member list. "
+        warn("the list may be incomplete, because %s has not yet received the member list, or has "
+             "no room for it. "
              "See 'hearsayctl status'.",
              s->address);
 }

@@ -15,6 +15,8 @@ struct standing {
 struct standing standing_ask(struct server *s);
 /* Takes note of the warning in a reply to HEARSAY MEMBERS. */
 void standing_update(struct standing *standing, struct hs_reply members);
+/* Whether the node's lists cover its cluster. */
+bool standing_is_sound(const struct standing *standing);
 /* Prints the doubts on standard error. */
 void standing_warn(const struct standing *standing, const struct server *s);
 

@@ -1,5 +1,6 @@
 /* tag.c - the tag command. The node validates the tags, and changes all or none of them. */
 #include "membership.h"
+#include "receipt.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -48,10 +49,9 @@ enum exit_status run_tag(const struct options *o)
         words[n++] = o->args[i];
     server_open(&s, o, NULL, 0);
     server_call(&s, words, n);
-    server_close(&s);
     for (int i = 0; i < o->args_n; i++)
         free(keys[i]);
     free((void *)keys);
     free((void *)words);
-    return say_outcome(true, sets ? "The tags are set" : "The tags are deleted");
+    return receipt_report(&s, sets ? "The tags are set" : "The tags are deleted");
 }

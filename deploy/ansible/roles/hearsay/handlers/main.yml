@@ -30,10 +30,11 @@
   ansible.builtin.command: "{{ hearsay_prefix }}/share/hearsay/hand-over 30"
   environment: "{{ hearsay_client_env }}"
   when: "'cluster_state:' in hearsay_before.stdout and not hearsay_fleet and not ansible_check_mode"
-  # Without a password, replicas take no commands from other hosts.
+  # Without a password, replicas take no commands from other hosts. A master that has no
+  # replica gives the status 1, and restarts with its slots.
   register: hearsay_handed
   failed_when: >-
-    hearsay_has_password | bool and (hearsay_handed.rc != 0
+    hearsay_has_password | bool and (hearsay_handed.rc not in [0, 1]
     or ('hearsay_sharded' in group_names and 'did not take over' in hearsay_handed.stdout))
   listen: Restart the node
 
