@@ -69,8 +69,9 @@ function(hs_module path)
   set(modules ${modules} ${name} PARENT_SCOPE)
 endfunction()
 
-hs_module(base HEADERS base boot buffer deadline dial file growth handshake_order job json lookup
-          retry saved_file tcp_sample text_file thread_load url_limit LIBS ${MIMALLOC_LIB})
+hs_module(base HEADERS base boot buffer deadline descriptors dial file growth handshake_order job
+          json lookup retry saved_file tcp_sample text_file thread_load url_limit
+          LIBS ${MIMALLOC_LIB})
 hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks wire_ask wire_checkpoint linger USES base)

@@ -26,7 +26,7 @@ void hs_retry_note(const char *task, int error);
 void hs_retry_pause(const char *task, int error, int timeout_ms);
 /* Like poll(), but a failure is reported, pauses, and leaves no descriptor ready. */
 int hs_retry_poll(struct pollfd *fds, nfds_t n, int timeout_ms);
-/* Writes the series that have lasted, and returns their number. */
+/* Writes the series that have lasted, and a recent lack of memory. Returns their number. */
 unsigned hs_retry_lasting(struct hs_retry_failure out[HS_RETRY_SERIES_MAX]);
 
 #endif

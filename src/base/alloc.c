@@ -8,10 +8,8 @@
  */
 #include "base_int.h"
 
-#include "hearsay/retry.h"
-
-#include <errno.h>
 #include <stdalign.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -152,6 +150,13 @@ void base_commit_heap_lazily(void)
 
 #endif
 
+static _Atomic int64_t failed_at;
+
+int64_t base_alloc_failed_at(void)
+{
+    return atomic_load(&failed_at);
+}
+
 static void *alloc(size_t n, size_t map_from, bool zeroes)
 {
     struct block b = {.mark = BLOCK_MARK};
@@ -160,7 +165,7 @@ static void *alloc(size_t n, size_t map_from, bool zeroes)
         return NULL;
     struct block *head = take(n + LINE, map_from, zeroes, &b);
     if (head == NULL) {
-        hs_retry_note("grow the heap", ENOMEM);
+        atomic_store(&failed_at, hs_clock().mono.ms);
         return NULL;
     }
     *head = b;

@@ -68,6 +68,8 @@ bool base_queue_is_past(uint64_t end);
 
 /* By default, the heap commits 32 MiB at a time. */
 void base_commit_heap_lazily(void);
+/* The mono ms of the last allocation that has failed, or 0. */
+int64_t base_alloc_failed_at(void);
 /* Suspends the refusal of huge pages, which a new child process would inherit. */
 void base_allow_huge_pages(bool allows);
 

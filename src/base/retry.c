@@ -1,7 +1,7 @@
 /* retry.c - the process's table of system calls that keep failing. */
 #include "hearsay/retry.h"
 
-#include "hearsay/base.h"
+#include "base_int.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -11,7 +11,8 @@
 enum {
     PAUSE_MS_MAX = 100, /* a thread still notices a stop promptly */
     LASTING_MS = 1000,
-    ENDED_MS = 3000, /* longer than any caller's pause between two tries */
+    ENDED_MS = 3000,     /* longer than any caller's pause between two tries */
+    SHORTAGE_MS = 10000, /* for which one failed allocation is shown */
     NS_PER_MS = 1000000,
 };
 
@@ -95,5 +96,8 @@ unsigned hs_retry_lasting(struct hs_retry_failure out[HS_RETRY_SERIES_MAX])
         if (is_running(s, now) && s->last_at - s->first_at >= LASTING_MS)
             out[n++] = s->failure;
     pthread_mutex_unlock(&lock);
+    int64_t failed_at = base_alloc_failed_at();
+    if (failed_at != 0 && now - failed_at < SHORTAGE_MS && n < HS_RETRY_SERIES_MAX)
+        out[n++] = (struct hs_retry_failure){"grow the heap", ENOMEM};
     return n;
 }

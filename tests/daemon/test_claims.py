@@ -56,9 +56,10 @@ class Claims(FleetCase):
                 ("yes", 1, "y\n[hearsayctl has cut this reply]")):
             status, reply = outcome(node, "ask", "run", script, "--replies")
             self.assertEqual((status, reply["failed"]), (code, code))
-            self.assertEqual(reply["replies"][0]["value"].replace("\n\n", "\n")[-len(value):], value)
+            text = reply["replies"][0]["value"].replace("\n\n", "\n")
+            self.assertEqual(text[-len(value):], value)
         self.enterContext(node.client()).call("SUBSCRIBE", "silent")
-        self.assertEqual(outcome(node, "ask", "silent", "m", "--replies", "--timeout", "0.2s")[0], 1)
+        self.assertEqual(outcome(node, "ask", "silent", "m", "--replies", "--timeout", "1s")[0], 1)
 
     def test_a_change_succeeds_only_when_another_member_has_it(self):
         node, peer = self.fleet(2)

@@ -1,7 +1,7 @@
 /* Any bytes, as the requests of one connection, leave no connection, waiter or body behind. The
  * checks do not run, so a registration stays in the registry and nothing is contacted. The same
  * bytes, as a definition file, give an error or valid instances. */
-#include "consul_int.h"
+#include "reader.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -241,17 +241,6 @@ struct edition edition_of(const struct query *q, const struct hs_published *view
 /* check_json.c. The result for "passing", "warning" or "critical", or -1. */
 int check_json_result(const char *status);
 
-/* service_dir.c. Appends the instances in the text of one file, or the checks outside them. */
-enum dir_pass { PASS_INSTANCES, PASS_CHECKS };
-struct dir_file {
-    const char *path;
-    const struct hs_consul_dir_report *to;
-};
-bool service_dir_parse(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
-                       struct hs_field_buffer *out, struct refusal *r);
-/* foreign_file.c. Reports the keys of a file that is not loaded. */
-void foreign_file_scan(const struct dir_file *f, const char *text, size_t n);
-
 /* ---- the server ---- */
 
 enum request_state {

@@ -1,4 +1,4 @@
-/* dir_file.c - what a file of consul-service-dir has besides its definitions.
+/* dir_file.c - reports the parts of a file of consul-service-dir that are not loaded.
  *
  * Nothing is dropped silently. A lost definition or a lost entry of node_meta changes answers, so
  * it counts as skipped. Any other setting of Consul's agent is only named.
@@ -37,30 +37,4 @@ void dir_file_ignore(const struct dir_file *f, const char *key)
     char what[WHY_SIZE];
     snprintf(what, sizeof(what), "the setting '%.*s' is ignored", DIR_KEY_SIZE - 1, key);
     report(f, HS_CONSUL_IGNORED, key, what);
-}
-
-static void read_node_meta(const struct reader *r, json_t *meta)
-{
-    const struct dir_file *f = r->file;
-    if (!json_is_object(meta) && !reader_is_empty(meta))
-        dir_file_skip(f, "'node_meta' is not served, because it is not an object");
-    for (void *it = json_object_iter(meta); it != NULL; it = json_object_iter_next(meta, it)) {
-        const char *key = json_object_iter_key(it);
-        const char *value = json_string_value(json_object_iter_value(it));
-        const char *why = value != NULL ? f->to->put_node_meta(f->to->ctx, key, value)
-                                        : "its value is not a string";
-        if (why != NULL)
-            dir_file_skip(f, "the node_meta '%.64s' is not served, because %s", key, why);
-    }
-}
-
-void dir_file_read_settings(const struct reader *r, json_t *file)
-{
-    for (void *it = json_object_iter(file); it != NULL; it = json_object_iter_next(file, it)) {
-        const char *key = json_object_iter_key(it);
-        if (reader_is_among(key, "NodeMeta"))
-            read_node_meta(r, reader_object(r, json_object_iter_value(it)));
-        else if (!reader_is_among(key, DIR_DEFINITION_KEYS))
-            dir_file_ignore(r->file, key);
-    }
 }

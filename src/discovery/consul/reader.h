@@ -4,6 +4,11 @@
 
 #include "consul_int.h"
 
+struct dir_file {
+    const char *path;
+    const struct hs_consul_dir_report *to;
+};
+
 /* After the first error, the remaining steps have no effect on the outcome. */
 struct reader {
     struct hs_field_buffer *out;
@@ -62,7 +67,12 @@ void dir_file_fail(const struct dir_file *f, const char *why);
 void dir_file_skip(const struct dir_file *f, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void dir_file_ignore(const struct dir_file *f, const char *key);
-/* Passes node_meta on, and reports the other settings. */
-void dir_file_read_settings(const struct reader *r, json_t *file);
+
+/* service_dir.c. Appends the instances in the text of one file, or the checks outside them. */
+enum dir_pass { PASS_INSTANCES, PASS_CHECKS };
+bool service_dir_parse(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
+                       struct hs_field_buffer *out, struct refusal *r);
+/* foreign_file.c. Reports the keys of a file that is not loaded. */
+void foreign_file_scan(const struct dir_file *f, const char *text, size_t n);
 
 #endif

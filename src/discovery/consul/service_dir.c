@@ -72,6 +72,33 @@ static void put_each(const struct reader *r, json_t *file, const char *key,
     }
 }
 
+static void read_node_meta(const struct reader *r, json_t *meta)
+{
+    const struct dir_file *f = r->file;
+    if (!json_is_object(meta) && !reader_is_empty(meta))
+        dir_file_skip(f, "'node_meta' is not served, because it is not an object");
+    for (void *it = json_object_iter(meta); it != NULL; it = json_object_iter_next(meta, it)) {
+        const char *key = json_object_iter_key(it);
+        const char *value = json_string_value(json_object_iter_value(it));
+        const char *why = value != NULL ? f->to->put_node_meta(f->to->ctx, key, value)
+                                        : "its value is not a string";
+        if (why != NULL)
+            dir_file_skip(f, "the node_meta '%.64s' is not served, because %s", key, why);
+    }
+}
+
+/* Passes node_meta on, and reports the other settings. */
+static void read_settings(const struct reader *r, json_t *file)
+{
+    for (void *it = json_object_iter(file); it != NULL; it = json_object_iter_next(file, it)) {
+        const char *key = json_object_iter_key(it);
+        if (reader_is_among(key, "NodeMeta"))
+            read_node_meta(r, reader_object(r, json_object_iter_value(it)));
+        else if (!reader_is_among(key, DIR_DEFINITION_KEYS))
+            dir_file_ignore(r->file, key);
+    }
+}
+
 /* Of a repeated key, only the last value counts, as in Consul. */
 static json_t *load_json(const struct dir_file *f, const char *text, size_t n, enum dir_pass pass,
                          json_error_t *error)
@@ -107,7 +134,7 @@ static bool parse_utf8(const struct dir_file *f, const char *text, size_t n, enu
         put_each(&reader, file, "services", service_json_put);
         put_each(&reader, file, "service", service_json_put);
         if (r->status == 0)
-            dir_file_read_settings(&reader, file);
+            read_settings(&reader, file);
     } else {
         put_each(&reader, file, "checks", put_check);
         put_each(&reader, file, "check", put_check);

@@ -1,7 +1,7 @@
 /* Consul's JSON becomes fields, or an error that names the key. */
 /* test: group=waiting load=50 jobs=quick,asan */
-#include "consul_int.h"
 #include "hs_test.h"
+#include "reader.h"
 
 #include "hearsay/buffer.h"
 

@@ -20,7 +20,7 @@ START_TEST(polling_keeps_to_the_budget)
             continue;
         count_pace_charge(&p, (hs_mono){ms}, MEMBERS);
         for (uint64_t i = 0; i < fleets[_i].pollers_n; i++)
-            count_pace_note_asker(&p, (hs_mono){ms}, hs_hash(&i, sizeof(i)));
+            count_pace_note_asker(&p, (hs_mono){ms}, hs_wire_mix(1, i));
         counts_n += ms >= RUN_MS ? fleets[_i].pollers_n : 0;
     }
     ck_assert_uint_ge(counts_n / (RUN_MS / 1000), fleets[_i].rate_min);
