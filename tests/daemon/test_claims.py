@@ -93,8 +93,9 @@ class Claims(FleetCase):
         for _ in lib.during(5, pause_s=0.5):  # outlasts the time of one refusal
             for words in ["members"], ["services"], ["ask", "c", "m", "--timeout", "0.05s"]:
                 self.assertEqual(ctl(small, *words).returncode, 1, words)
+        gone = my_id(nodes[2])
         nodes[2].kill()
-        self.wait(lambda: ctl(nodes[0], "forget", f"127.0.0.1:{nodes[2].port}").returncode == 0)
+        self.assertEqual(nodes[0].call("CLUSTER", "FORGET", gone), "OK")
         self.settle([small, *nodes[:2]])
         self.wait(lambda: ctl(small, "members").returncode == 0)
 
