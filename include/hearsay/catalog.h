@@ -148,6 +148,10 @@ struct hs_description {
 bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
                          struct hs_description *out);
 
+/* Why the member is drained, or "". Only its instances announce the reason. The result is in the
+ * snapshot. */
+const char *hs_catalog_drain_reason(const struct hs_topo *t, uint32_t node);
+
 enum { HS_NODE_NAME_SIZE = HS_HOSTNAME_MAX + 1 + HS_CATALOG_ID_LEN + 1 };
 /* The member's unique name, in `buf` or in the snapshot. `has_namesakes` may be false if
  * hs_catalog_namesakes() is 0, which saves a search. */

@@ -44,7 +44,8 @@ struct hs_commands_conf {
     /* Called on a reactor once the snapshot has new TLS paths from CONFIG SET. May be NULL. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;
-    const struct hs_links *links; /* may be NULL */
+    const struct hs_links *links;              /* may be NULL */
+    void (*explain_drain)(const char *reason); /* as in plugin.h; may be NULL */
     /* Starts a test unless a result is fresh, and never blocks. With `pings`, the test goes beyond
      * TCP. Called on a reactor. May be NULL. */
     struct hs_link_test (*test_link)(void *ctx, const struct hs_published *view,

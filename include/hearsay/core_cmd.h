@@ -48,6 +48,7 @@ enum hs_cmd_type {
     HS_CMD_KEYS,          /* keys */
     HS_CMD_SERVICES,      /* offer; gets no reply */
     HS_CMD_DRAIN,         /* is_drained; the reply waits for the disk */
+    HS_CMD_SELF_REPORT,   /* self_report; gets no reply */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
     HS_CMD_SEEDS,         /* seeds */
     HS_CMD_ADDRESS,       /* address */
@@ -175,6 +176,7 @@ struct hs_cmd {
         struct hs_key_ids keys; /* the shared keys that this node has loaded */
         const struct hs_offer *offer;
         bool is_drained;
+        const char *self_report; /* the text of self_report.h */
         char test_ip[HS_IP_LEN]; /* a fleet member invites its neighbours to connect there */
     };
 };

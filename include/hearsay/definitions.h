@@ -144,4 +144,6 @@ struct hs_listing *hs_listing_create(struct hs_definitions *d, const uint16_t *r
 void hs_listing_assign(struct hs_listing **place, struct hs_listing *l);
 void hs_listing_drop(struct hs_listing *l); /* NULL is allowed */
 
+#define HS_DRAIN_FIELD "drain-reason=" /* in each announced instance, after its other fields */
+
 #endif

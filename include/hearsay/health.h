@@ -16,6 +16,7 @@
 #include "hearsay/monitored.h"
 #include "hearsay/problems.h"
 #include "hearsay/retry.h"
+#include "hearsay/self_report.h"
 #include "hearsay/topo.h"
 
 /* ---- facts ---- */
@@ -170,6 +171,7 @@ struct hs_health_report {
     bool is_spread[HS_TOPO_ZONES + 1]; /* whether the servers span several hosts; several zones */
     uint32_t tolerated_max; /* fleet-tolerate-failed as a number of members; 0 outside a fleet */
     uint32_t counts[HS_HEALTH_CODES];
+    struct hs_fleet_census census;
     struct hs_health_node *nodes; /* one for each node of the topology */
     uint32_t problems_n;
     struct hs_health_problem problems[HS_HEALTH_PROBLEMS_MAX]; /* in the order of their codes */
@@ -181,6 +183,26 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
 
 /* Assesses a single node, such as another guard, without the guard's facts about servers. */
 struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix);
+
+/* ---- a fleet member's own problems (self_report.h) ---- */
+
+/* Like hs_health_assess(), but applies only the rules that can find such a problem, and gives no
+ * verdict. `nodes` must be zeroed. */
+void hs_health_assess_own(const struct hs_health_facts *f, struct hs_health_node *nodes,
+                          struct hs_health_report *out);
+
+/* Starts zeroed, apart from `turn`. */
+struct hs_health_announced {
+    uint16_t turn; /* random; this member's place among members that change together */
+    bool is_announced[HS_HEALTH_CODES];
+    int64_t differs_since[HS_HEALTH_CODES]; /* mono ms; 0 while the announcement is true */
+};
+
+/* Call every 10 s. */
+void hs_health_announce(struct hs_health_announced *own, const struct hs_health_report *r,
+                        uint32_t members_n, hs_mono now);
+void hs_health_self_report(const struct hs_health_announced *own, const char *release,
+                           uint32_t node_timeout_ms, char text[HS_SELF_REPORT_SIZE]);
 
 /* ---- the rules of plug-ins ---- */
 

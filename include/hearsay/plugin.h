@@ -46,6 +46,9 @@ struct hs_plugin {
     const struct hs_metric_group *metrics;
     hs_status_gather *health;
 
+    /* HEARSAY DRAIN or UNDRAIN has been given, with this reason or "". Runs on a reactor. */
+    void (*explain_drain)(const char *reason);
+
     /* The life of the process. */
     void (*add_needs)(const struct hs_conf *c, struct hs_plugin_needs *sum);
     int (*start[HS_START_STEPS])(struct hs_server *s);

@@ -23,6 +23,8 @@ enum hs_health_code {
 const char *hs_health_code_name(enum hs_health_code c);
 const char *hs_health_title(enum hs_health_code c);
 const char *hs_health_remedy(enum hs_health_code c);
+/* NULL unless the problem travels to the other members of a fleet. */
+const char *hs_health_own_summary(enum hs_health_code c);
 enum hs_health_severity hs_health_severity(enum hs_health_code c);
 const char *hs_health_severity_name(enum hs_health_severity s);
 

@@ -76,7 +76,6 @@ struct hs_registry_contest {
 bool hs_registry_find_contest(struct hs_registry *r, struct hs_registry_contest *c);
 
 enum { HS_DRAIN_REASON_SIZE = 1024 };
-#define HS_DRAIN_FIELD "drain-reason=" /* in each announced instance, after its other fields */
 /* Keeps and announces why the member is drained, cut to size and made printable. "" for none. */
 void hs_registry_explain_drain(struct hs_registry *r, const char *reason);
 /* Returns `reason`. */

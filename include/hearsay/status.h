@@ -70,12 +70,15 @@ struct hs_status_report {
 typedef bool hs_status_gather(struct hs_status_report *h, uint32_t reader);
 enum { HS_STATUS_SOURCES_MAX = 4 }; /* asserted */
 /* Call before any thread starts. */
-void hs_status_add_source(hs_status_gather *gather);
+void hs_status_add_source(hs_status_gather *source);
 
 /* `own` must stay valid until hs_status_end(). `reader` is the calling thread's. Returns NULL if
  * out of memory. */
 struct hs_status_report *hs_status_begin(struct hs_status *s, const struct hs_published *own,
                                          uint32_t reader);
+/* The same, with hs_health_assess_own(). */
+struct hs_status_report *hs_status_begin_own(struct hs_status *s, const struct hs_published *own,
+                                             uint32_t reader);
 void hs_status_end(struct hs_status_report *h);
 /* The number of nodes that such a report would describe. */
 uint32_t hs_status_cluster_size(const struct hs_status *s, const struct hs_published *own,

@@ -109,6 +109,7 @@ struct hs_topo_node {
     const char *zone;                      /* availability zone, "" if none */
     const char *tags;                      /* may be NULL: read it with hs_topo_tags() */
     const char *services;                  /* read it with hs_topo_services() */
+    const char *self_report;               /* may be NULL: read it with hs_self_report_of() */
     bool is_drained;                       /* the node's services are out of rotation */
     const char *kept;          /* unknown fields of the node's nodes.conf line, or NULL */
     int64_t pfail_ms, fail_ms; /* Unix ms when the flag was last set; 0 for never */
@@ -283,7 +284,7 @@ static inline uint32_t hs_topo_changed(struct hs_topo_changes changes, uint32_t 
 
 /* Gives `to` the nodes of `from`, as the basis of a patch. `to` must have room for them. */
 void hs_topo_follow(struct hs_topo *to, const struct hs_topo *from);
-enum { HS_TOPO_NODE_TEXTS_MAX = 2304 }; /* bytes of one node in the string area */
+enum { HS_TOPO_NODE_TEXTS_MAX = 2560 }; /* bytes of one node in the string area */
 /* The node n has replaced `old`, and its texts start at the offset strings_n. Frees those texts
  * that `old` has too. */
 void hs_topo_reuse_texts(struct hs_topo *t, struct hs_topo_node *n, struct hs_topo_node old,
@@ -310,6 +311,11 @@ static inline const char *hs_topo_tags(const struct hs_topo_node *n)
 }
 
 /* A node's services, as services.h describes them; "" if it has none or has left. */
+static inline const char *hs_topo_self_report(const struct hs_topo_node *n)
+{
+    return n->self_report != NULL ? n->self_report : "";
+}
+
 static inline const char *hs_topo_services(const struct hs_topo_node *n)
 {
     return n->services != NULL && !n->has_left ? n->services : "";

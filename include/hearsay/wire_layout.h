@@ -195,10 +195,11 @@ enum hs_ext_type {
     HS_EXT_ZONE, /* the availability zone */
     /* Each member's PONG age and header fingerprint, in ID order. Needs equal member hashes. */
     HS_EXT_DIGEST = 0x6873,
-    HS_EXT_TAGS = 0x6874,             /* tags (tags.h); in member records, or after HS_STAMP_ASKS */
-    HS_EXT_LIFE = 0x6880,             /* struct hs_life_ext */
-    HS_EXT_ROLL_CALL = 0x6881,        /* node IDs, each followed by a byte of enum hs_roll_answer */
-    HS_EXT_REDIS = 0x10000,           /* flag: the type uses the numbering of Redis */
+    HS_EXT_TAGS = 0x6874,        /* tags (tags.h); in member records, or after HS_STAMP_ASKS */
+    HS_EXT_LIFE = 0x6880,        /* struct hs_life_ext */
+    HS_EXT_ROLL_CALL = 0x6881,   /* node IDs, each followed by a byte of enum hs_roll_answer */
+    HS_EXT_SELF_REPORT = 0x6882, /* the text of self_report.h; only in a fleet member's record */
+    HS_EXT_REDIS = 0x10000,      /* flag: the type uses the numbering of Redis */
     HS_EXT_SECRET = HS_EXT_REDIS | 4, /* the 40-byte internal secret of Redis 8 */
     HS_EXT_MALFORMED = 0x20000,       /* flag: the data is invalid for the type */
 };

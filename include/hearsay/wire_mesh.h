@@ -103,6 +103,7 @@ uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const
 struct hs_record_fields {
     const char *hostname, *nodename, *client_ipv4, *client_ipv6,
         *zone;               /* "" if absent or invalid */
+    const char *self_report; /* unchecked; "" if absent */
     const uint8_t *shard_id; /* or NULL */
     const char *tags;        /* the unchecked data of HS_EXT_TAGS, or NULL */
     uint32_t tags_len;

@@ -80,6 +80,12 @@ struct daemon_loads {
     int64_t read_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
 };
 
+struct self_report {
+    struct hs_health_announced announced;
+    char texts[2][HS_SELF_REPORT_SIZE]; /* lent to the owner thread */
+    uint32_t orders_n;
+};
+
 struct daemon {
     struct hs_server server; /* first: the part that plug-ins see */
     struct hs_conf conf;
@@ -107,6 +113,7 @@ struct daemon {
     struct hs_events *watch;
     struct hs_script *script; /* NULL: none is configured */
     struct hs_status *status;
+    struct self_report self_report;
     struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
@@ -213,6 +220,7 @@ void daemon_demolish(struct daemon *d);
 void daemon_remove_files(struct daemon *d);
 
 /* plugins.c */
+void daemon_plugins_explain_drain(const char *reason);
 #define DAEMON_EACH_PLUGIN(p) \
     for (const struct hs_plugin *const *each = hs_plugins, *(p); ((p) = *each) != NULL; each++)
 /* Before the configuration is read. */
@@ -223,6 +231,10 @@ void daemon_plugins_stop(struct daemon *d, enum hs_stop_step step);
 void daemon_tell_address(void *unused);
 void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
 bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
+
+/* self_report.c. The first completes d->boot. */
+void daemon_self_report_begin(struct daemon *d);
+void daemon_self_report_review(struct daemon *d);
 
 /* edits.c. Applies the edited live directives and users, and notes the outcome. */
 void daemon_apply_edits(struct daemon *d, const struct hs_conf *written,

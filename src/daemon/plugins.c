@@ -77,3 +77,10 @@ bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id)
             return true;
     return false;
 }
+
+void daemon_plugins_explain_drain(const char *reason)
+{
+    DAEMON_EACH_PLUGIN (p)
+        if (p->explain_drain != NULL)
+            p->explain_drain(reason);
+}

@@ -69,6 +69,7 @@ static int open_store(struct daemon *d)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot generate a node ID: out of memory, or getrandom() failed.");
     answer_lost_state(d);
+    daemon_self_report_begin(d);
     if (d->boot->nodes_n > d->conf.nodes_max && !hs_conf_is_fleet(&d->conf))
         return daemon_fail(d, DAEMON_BAD_CONF,
                            "'%s/%s' knows %" PRIu32 " nodes, more than cluster-nodes-max %" PRIu32
@@ -175,6 +176,7 @@ static int build_net(struct daemon *d)
         .tls = d->tls,
         .watch = d->watch,
         .status = d->status,
+        .explain_drain = daemon_plugins_explain_drain,
         .renewed = renewed,
         .renewed_ctx = d,
         .links = d->links,

@@ -39,11 +39,11 @@ const struct command commands[] = {
      "A batch has at most one node of each shard, and leaves a majority of the masters running.\n"
      "The command refuses a cluster that is not healthy.",
      "batches"},
-    {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
+    {"members", "", "GXrqwM", 0, 0, run_members, "List the members and their tags.",
      "The members must match all filters. The states are ok, pfail, fail and left. --state\n"
-     "unstable selects the pfail members that keep failing. With a guard, the members are the\n"
-     "guards and agents. The exit status is 1 if the node has not joined, or if its list may be\n"
-     "incomplete.",
+     "unstable selects the pfail members that keep failing, and --state drained the drained\n"
+     "members. With a guard, the members are the guards and agents. The exit status is 1 if the\n"
+     "node has not joined, or if its list may be incomplete.",
      "members --tag service=web --state ok"},
     {"tag", " set|del TAG...", "", 2, INT_MAX, run_tag, "Change the tags of the node.",
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
@@ -55,15 +55,16 @@ const struct command commands[] = {
      "undoes\n"
      "the change. For a lasting change, edit the configuration file, and send SIGHUP.",
      "config set cluster-node-timeout 5s"},
-    {"services", " [NAME]", "GXYwM", 0, 1, run_services, "List the instances of the services.",
+    {"services", " [NAME]", "GXmYwM", 0, 1, run_services, "List the instances of the services.",
      "The states are passing, failing, drained and down. Only a passing instance gets traffic.\n"
      "The column REASON says why an instance is missing from DNS, or is listed despite a fault.\n"
      "With --tag, the states are those of the name TAG.NAME.service.",
      "services web --state failing"},
-    {"drain", "", "", 0, 0, run_drain, "Take the node's services out of rotation.",
-     "The services stay drained until 'undrain', also across a restart of the node. The exit\n"
-     "status is 1 if no other member confirms the change within 10s.",
-     "drain"},
+    {"drain", " [REASON]", "", 0, 1, run_drain, "Take the node's services out of rotation.",
+     "The services stay drained until 'undrain', also across a restart of the node. All members\n"
+     "show the reason, if the node has an instance. The exit status is 1 if no other member\n"
+     "confirms the change within 10s.",
+     "drain 'disk swap'"},
     {"undrain", "", "", 0, 0, run_drain, "Put the node's services back into rotation.",
      "A service gets traffic again if its check passes.", "undrain"},
     {"watch", " NAME -- COMMAND", "G", 2, INT_MAX, run_service_watch,

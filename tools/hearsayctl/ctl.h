@@ -25,7 +25,7 @@ struct options {
     const char *node, *to;         /* the NODE argument, and --to */
     const char *tags[FILTERS_MAX]; /* each --tag */
     uint32_t tags_n;
-    const char *state, *except, *expect;
+    const char *state, *except, *expect, *release, *problem, *member;
     bool use_tls, all, yes, force, follow, watch, summary, replies;
     int64_t replicas, nodes, last, wait_ms, interval_ms;
     const struct command *command;

@@ -2,6 +2,7 @@
 #include "membership.h"
 #include "standing.h"
 
+#include "hearsay/buffer.h"
 #include "hearsay/tags.h"
 
 #include <stdlib.h>
@@ -16,16 +17,20 @@ struct member {
 
 static struct hs_reply ask(struct server *s, const struct options *o, struct standing *standing)
 {
-    const char *words[2 + 3 * FILTERS_MAX + 2] = {"HEARSAY", "MEMBERS"};
+    const char *words[2 + 3 * FILTERS_MAX + 3 * 2] = {"HEARSAY", "MEMBERS"};
     char *keys[FILTERS_MAX];
     size_t n = 2;
     for (uint32_t i = 0; i < o->tags_n; i++, n += 3) {
         words[n] = "TAG";
         words[n + 1] = keys[i] = tag_split(o->tags[i], &words[n + 2]);
     }
-    if (o->state != NULL) {
-        words[n++] = "STATE";
-        words[n++] = o->state;
+    const char *filters[][2] = {
+        {"STATE", o->state}, {"RELEASE", o->release}, {"PROBLEM", o->problem}};
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+        if (filters[i][1] != NULL) {
+            words[n++] = filters[i][0];
+            words[n++] = filters[i][1];
+        }
     }
     server_open(s, o, NULL, 0);
     *standing = standing_ask(s);
@@ -59,6 +64,26 @@ void member_json(struct hs_reply reply, const char *const *fields, size_t fields
     json_close('}');
 }
 
+static void print_self_report(struct hs_reply member)
+{
+    struct hs_reply release = reply_field(member, "release"),
+                    drained = reply_field(member, "drained");
+    struct hs_reply zone = reply_field(member, "zone"), problems = reply_field(member, "problems");
+    if (zone.n > 0)
+        json_text("zone", zone.text, zone.n);
+    if (release.n == 0)
+        return;
+    json_text("release", release.text, release.n);
+    json_open("problems", '[');
+    for (struct hs_reply code; hs_reply_shift(&problems, &code);)
+        json_text(NULL, code.text, code.n);
+    json_close(']');
+    if (drained.type != HS_REPLY_NIL) {
+        json_bool("drained", true);
+        json_text("drain_reason", drained.text, drained.n);
+    }
+}
+
 static void print_json(const struct member *m)
 {
     json_open(NULL, '{');
@@ -67,6 +92,7 @@ static void print_json(const struct member *m)
         json_bool("unstable", true);
     if (reply_field(m->reply, "restarting").number != 0)
         json_bool("restarting", true);
+    print_self_report(m->reply);
     json_close('}');
 }
 
@@ -83,7 +109,36 @@ static void tags_text(struct hs_reply tags, char text[TAGS_TEXT_MAX])
     }
 }
 
-static void add_row(struct table *t, const struct member *m, bool is_fleet)
+static void add_note(struct table *t, struct hs_reply member)
+{
+    struct hs_reply drained = reply_field(member, "drained"),
+                    problems = reply_field(member, "problems");
+    struct hs_buffer note = {0};
+    if (reply_field(member, "unstable").number != 0)
+        hs_buffer_puts(&note, ", unstable");
+    else if (reply_field(member, "restarting").number != 0)
+        hs_buffer_puts(&note, ", restarting");
+    if (drained.type != HS_REPLY_NIL)
+        hs_buffer_printf(&note, drained.n > 0 ? ", drained (%.*s)" : ", drained",
+                         REPLY_TEXT(drained));
+    for (struct hs_reply code; hs_reply_shift(&problems, &code);)
+        hs_buffer_printf(&note, ", %.*s", REPLY_TEXT(code));
+    table_add(t, YELLOW, "%s", note.n > 0 ? note.p + strlen(", ") : "");
+    hs_buffer_free(&note);
+}
+
+static bool have_one_release(const struct member *members, size_t n)
+{
+    struct hs_reply first = reply_field(members[0].reply, "release");
+    for (size_t i = 1; i < n; i++) {
+        struct hs_reply release = reply_field(members[i].reply, "release");
+        if (release.n != first.n || memcmp(release.text, first.text, first.n) != 0)
+            return false;
+    }
+    return true;
+}
+
+static void add_row(struct table *t, const struct member *m, bool is_fleet, bool shows_release)
 {
     struct hs_reply id = reply_field(m->reply, "id"), name = reply_field(m->reply, "name");
     struct hs_reply role = reply_field(m->reply, "role"), state = reply_field(m->reply, "state");
@@ -102,16 +157,15 @@ static void add_row(struct table *t, const struct member *m, bool is_fleet)
         table_add(t, PLAIN, "%.*s", REPLY_TEXT(role));
     table_add(t, colour, "%.*s", REPLY_TEXT(state));
     table_add(t, PLAIN, "%s", tags);
-    table_add(t, YELLOW, "%s",
-              reply_field(m->reply, "unstable").number != 0     ? "unstable"
-              : reply_field(m->reply, "restarting").number != 0 ? "restarting"
-                                                                : "");
+    struct hs_reply release = reply_field(m->reply, "release");
+    table_add(t, PLAIN, "%.*s", shows_release ? (int)release.n : 0, release.text);
+    add_note(t, m->reply);
 }
 
 static void print_members(const struct member *members, size_t n, const struct standing *standing)
 {
     static const char *const headings[] = {"ID",    "NAME", "ADDRESS", "ROLE",
-                                           "STATE", "TAGS", "NOTE"};
+                                           "STATE", "TAGS", "RELEASE", "NOTE"};
     struct table t;
     if (output_is_json()) {
         json_open(NULL, '{');
@@ -125,9 +179,10 @@ static void print_members(const struct member *members, size_t n, const struct s
     } else if (n == 0) {
         say_line(PLAIN, "No member matches");
     } else {
+        bool shows_release = !have_one_release(members, n);
         table_init(&t, headings, sizeof(headings) / sizeof(headings[0]));
         for (size_t i = 0; i < n; i++)
-            add_row(&t, &members[i], standing->is_fleet);
+            add_row(&t, &members[i], standing->is_fleet, shows_release);
         table_print(&t);
     }
 }

@@ -17,7 +17,7 @@ enum exit_status run_service_watch(const struct options *o);
 void member_json(struct hs_reply reply, const char *const *fields, size_t fields_n);
 /* services.c. Writes HEARSAY SERVICES with the user's name and filters, and leaves room for two
  * more words. Returns the number of words. */
-enum { SERVICES_WORDS_MAX = 3 + 2 * FILTERS_MAX + 2 + 1 + 2 };
+enum { SERVICES_WORDS_MAX = 3 + 2 * FILTERS_MAX + 2 + 2 + 1 + 2 };
 size_t services_request(const struct options *o, const char *words[SERVICES_WORDS_MAX]);
 /* For one element of the reply to HEARSAY SERVICES. */
 bool instance_is_passing(struct hs_reply instance);

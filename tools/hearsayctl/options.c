@@ -23,6 +23,9 @@ static const struct option long_options[] = {
     {"expect", 1, NULL, 'F'},
     {"tag", 1, NULL, 'G'},
     {"state", 1, NULL, 'X'},
+    {"release", 1, NULL, 'r'},
+    {"problem", 1, NULL, 'q'},
+    {"member", 1, NULL, 'm'},
     {"summary", 0, NULL, 'Y'},
     {"replies", 0, NULL, 'Z'},
     {"socket", 1, NULL, 's'},
@@ -51,7 +54,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWy!LfwMOGXYZBF", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWy!LfwMOGXYZBFrqm", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -89,12 +92,13 @@ static int64_t duration(int letter)
 
 static const char **text_option(struct options *o, struct given *g, int letter)
 {
-    const char *letters = "huPsaUCDEKSOXBF", *at = strchr(letters, letter);
+    const char *letters = "huPsaUCDEKSOXBFrqm", *at = strchr(letters, letter);
     const char **fields[] = {
         &g->hosts,         &g->hosts,        &g->password_file, &o->remote.socket_path,
         &o->password,      &o->user,         &o->tls.ca_file,   &o->tls.ca_dir,
         &o->tls.cert_file, &o->tls.key_file, &o->remote.sni,    &o->to,
-        &o->state,         &o->except,       &o->expect};
+        &o->state,         &o->except,       &o->expect,        &o->release,
+        &o->problem,       &o->member};
     return at != NULL ? fields[at - letters] : NULL;
 }
 

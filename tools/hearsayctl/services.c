@@ -181,7 +181,7 @@ size_t services_request(const struct options *o, const char *words[SERVICES_WORD
     size_t n = 0;
     words[n++] = "HEARSAY";
     words[n++] = "SERVICES";
-    if (o->args_n > 0 || o->tags_n > 0 || o->state != NULL || o->summary)
+    if (o->args_n > 0 || o->tags_n > 0 || o->state != NULL || o->summary || o->member != NULL)
         words[n++] = o->args_n > 0 ? o->args[0] : "*";
     for (uint32_t i = 0; i < o->tags_n; i++) {
         words[n++] = "TAG";
@@ -190,6 +190,10 @@ size_t services_request(const struct options *o, const char *words[SERVICES_WORD
     if (o->state != NULL) {
         words[n++] = "STATE";
         words[n++] = o->state;
+    }
+    if (o->member != NULL) {
+        words[n++] = "MEMBER";
+        words[n++] = o->member;
     }
     if (o->summary)
         words[n++] = "SUMMARY";
@@ -239,7 +243,8 @@ enum exit_status run_drain(const struct options *o)
         die(EXIT_CANNOT_ASK, "%s changes the node that it connects to, so give only one address",
             name);
     server_open(&s, o, NULL, 0);
-    server_call(&s, WORDS("HEARSAY", name));
+    const char *words[] = {"HEARSAY", name, o->args[0]};
+    server_call(&s, words, 2 + (size_t)o->args_n);
     return receipt_report(&s, strcmp(name, "drain") == 0
                                   ? "The node's services are out of rotation until 'undrain'"
                                   : "The node's passing services are back in rotation");

@@ -143,6 +143,9 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     say_line(PLAIN, "Address:         %.*s", REPLY_TEXT(address));
     if (!c->is_fleet)
         say_line(PLAIN, "Role:            %.*s", REPLY_TEXT(role));
+    struct hs_reply release = reply_field(why, "release");
+    if (release.n > 0)
+        say_line(PLAIN, "Release:         %.*s", REPLY_TEXT(release));
     say(PLAIN, "State:           ");
     say_line(ok ? GREEN : RED, "%.*s%s", REPLY_TEXT(state),
              n != NULL && n->is_unstable ? " (unstable)" : "");

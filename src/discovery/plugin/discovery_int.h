@@ -49,6 +49,7 @@ int discovery_start_checks(struct hs_server *s);
 void discovery_reload(struct hs_server *s, const struct hs_conf *written,
                       struct hs_status_reload *outcome);
 void discovery_moved(void);
+void discovery_explain_drain(const char *reason);
 
 /* consul_files.c */
 bool discovery_load_token(struct hs_server *s, char *why, size_t why_n);

@@ -13,6 +13,13 @@ static bool drain(void *server, bool is_drained)
     return s->order(s, &(struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = is_drained});
 }
 
+void discovery_explain_drain(const char *reason)
+{
+    struct hs_checks *checks = atomic_load(&discovery.running_checks);
+    if (checks != NULL)
+        hs_registry_explain_drain(hs_checks_registry(checks), reason);
+}
+
 static void *run_checks(void *checks)
 {
     hs_checks_run(checks);

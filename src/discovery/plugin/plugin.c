@@ -146,5 +146,6 @@ const struct hs_plugin hs_discovery_plugin = {
     .save = save,
     .restore = restore,
     .explain = explain,
+    .explain_drain = discovery_explain_drain,
     .address_changed = discovery_moved,
 };

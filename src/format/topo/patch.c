@@ -9,8 +9,9 @@
 
 #define TEXT(field) offsetof(struct hs_topo_node, field)
 
-static const size_t texts[] = {TEXT(hostname), TEXT(nodename), TEXT(client_ipv4), TEXT(client_ipv6),
-                               TEXT(zone),     TEXT(tags),     TEXT(services)};
+static const size_t texts[] = {TEXT(hostname),    TEXT(nodename),   TEXT(client_ipv4),
+                               TEXT(client_ipv6), TEXT(zone),       TEXT(tags),
+                               TEXT(services),    TEXT(self_report)};
 
 enum { TEXTS_N = sizeof(texts) / sizeof(texts[0]) };
 

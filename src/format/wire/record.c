@@ -159,6 +159,9 @@ static void read_field(const struct hs_ext *ext, struct hs_record_fields *f)
     case HS_EXT_ZONE:
         f->zone = text_if(hs_wire_zone_valid, ext);
         break;
+    case HS_EXT_SELF_REPORT:
+        f->self_report = (const char *)ext->data;
+        break;
     case HS_EXT_CLIENT_PORT:
         f->client_port = hs_get16(ext->data);
         break;
@@ -188,7 +191,7 @@ void hs_wire_record_read(const uint8_t *record, uint32_t len, struct hs_record_f
         (struct hs_record_fields){.flags = hs_get16(record + R_FLAGS),
                                   .config_epoch = hs_get64(record + R_CONFIG_EPOCH),
                                   .has_role = off > R_SLOTS || !wire_id_is_zero(record + R_MASTER)};
-    f->hostname = f->nodename = f->client_ipv4 = f->client_ipv6 = f->zone = "";
+    f->hostname = f->nodename = f->client_ipv4 = f->client_ipv6 = f->zone = f->self_report = "";
     for (uint32_t n = record[R_EXT_N];
          n > 0 && (ext_len = wire_ext_len(record + off, len - off)) != 0; n--, off += ext_len) {
         struct hs_ext ext = wire_ext_read(record + off, f->flags);

@@ -28,7 +28,7 @@ struct hs_ext wire_ext_at(const struct hs_view *v, uint32_t off);
 static inline bool wire_is_string_ext(uint32_t type)
 {
     return type == HS_EXT_HOSTNAME || type == HS_EXT_HUMAN_NODENAME || type == HS_EXT_CLIENT_IPV4 ||
-           type == HS_EXT_CLIENT_IPV6 || type == HS_EXT_ZONE;
+           type == HS_EXT_CLIENT_IPV6 || type == HS_EXT_ZONE || type == HS_EXT_SELF_REPORT;
 }
 
 /* Writes the 16 bytes of a light header. */

@@ -325,6 +325,10 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_DRAIN:
         core_cmd_services(c, cmd);
         break;
+    case HS_CMD_SELF_REPORT:
+        if (core_self_report_set(c, cmd->self_report))
+            core_announce_unsaved(c);
+        break;
     case HS_CMD_DEFINITIONS_ASK:
     case HS_CMD_DEFINITIONS_SEND:
     case HS_CMD_DEFINITIONS_KNOWN:

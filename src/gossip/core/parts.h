@@ -200,6 +200,7 @@ struct own {
     uint32_t grace_ms;
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
     struct hs_node_id inviter;
+    char self_report[HS_HOSTNAME_MAX + 1]; /* self_report.h; the core does not read it */
 };
 
 /* roll_call.c */

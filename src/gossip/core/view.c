@@ -66,7 +66,8 @@ static uint32_t texts_size(const struct hs_core *c, uint32_t ix)
     struct member_texts t = core_texts_of(c, ix);
 
     return text_size(t.hostname) + text_size(t.nodename) + text_size(t.client_ipv4) +
-           text_size(t.client_ipv6) + text_size(t.zone) + text_size(t.tags) + text_size(t.services);
+           text_size(t.client_ipv6) + text_size(t.zone) + text_size(t.tags) +
+           text_size(t.services) + text_size(t.self_report);
 }
 
 void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open, uint32_t *strings)
@@ -95,6 +96,7 @@ static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
     n->keys = texts.keys;
     n->tags = hs_topo_string(t, texts.tags);
     n->services = hs_topo_string(t, texts.services);
+    n->self_report = hs_topo_string(t, texts.self_report);
     n->is_drained = texts.is_drained;
     n->hostname = hs_topo_string(t, texts.hostname);
     n->nodename = hs_topo_string(t, texts.nodename);

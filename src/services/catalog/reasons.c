@@ -83,3 +83,11 @@ enum hs_reason hs_selection_reason(const struct hs_selection *s, const struct hs
         s->query.service != NULL ? (enum hs_standing)in->standing : catalog_member_standing(n);
     return catalog_is_reserve(standing) ? HS_REASON_RESERVE : HS_REASON_READY;
 }
+
+const char *hs_catalog_drain_reason(const struct hs_topo *t, uint32_t node)
+{
+    struct hs_description first;
+    return t->nodes[node].is_drained && hs_catalog_describe(t, node, 0, &first)
+               ? hs_fields_get(first.definition.fields, HS_DRAIN_FIELD, "")
+               : "";
+}

@@ -17,6 +17,7 @@ static bool is_same(const struct hs_topo_node *a, const struct hs_topo_node *b)
            a->pfail_ms == b->pfail_ms && memcmp(&a->keys, &b->keys, sizeof(a->keys)) == 0 &&
            strcmp(a->ip, b->ip) == 0 && strcmp(a->nodename, b->nodename) == 0 &&
            strcmp(a->hostname, b->hostname) == 0 && strcmp(a->zone, b->zone) == 0 &&
+           strcmp(hs_topo_self_report(a), hs_topo_self_report(b)) == 0 &&
            strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 &&
            strcmp(hs_topo_services(a), hs_topo_services(b)) == 0;
 }

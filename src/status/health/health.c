@@ -218,6 +218,7 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     health_judge_services(&a);
     health_judge_losses(&a);
     health_judge_nodes(&a);
+    health_judge_fleet(&a);
     if (out->scope == HS_HEALTH_SLOTS)
         judge_slots(&a);
     for (const struct hs_health_extension *x = f->extensions; x != NULL; x = x->next)
@@ -226,4 +227,17 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
         out->slots_unavailable = HS_SLOTS - (f->topo->ok && !out->is_stale ? out->slots_served : 0);
     out->verdict = verdict_of(out);
     summarise(&a, out->summary, sizeof(out->summary));
+}
+
+void hs_health_assess_own(const struct hs_health_facts *f, struct hs_health_node *nodes,
+                          struct hs_health_report *out)
+{
+    struct assessment a = {.facts = f, .topo = f->topo, .report = out};
+    memset(out, 0, offsetof(struct hs_health_report, problems));
+    out->nodes = nodes;
+    health_judge_host(&a);
+    health_judge_synonyms(&a);
+    health_judge_own_standing(&a);
+    for (const struct hs_health_extension *x = f->extensions; x != NULL; x = x->next)
+        x->judge(x, f, out);
 }

@@ -38,7 +38,9 @@ static inline uint32_t health_members(const struct hs_topo *t)
 bool health_is_stale(const struct hs_health_facts *f);
 void health_judge_nodes(struct assessment *a);
 
-void health_judge_membership(struct assessment *a); /* membership.c */
+void health_judge_membership(struct assessment *a);   /* membership.c */
+void health_judge_own_standing(struct assessment *a); /* a part of it that visits no other node */
+void health_judge_fleet(struct assessment *a);        /* fleet.c */
 void health_judge_services(struct assessment *a);
 void health_judge_losses(struct assessment *a); /* losses.c; after the services, before the nodes */
 void health_judge_placement(struct assessment *a); /* placement.c */

@@ -110,6 +110,13 @@ static bool awaits_peer(const struct hs_topo *t)
     return false;
 }
 
+void health_judge_own_standing(struct assessment *a)
+{
+    judge_address(a);
+    if (a->topo->odd_clock.node == 0)
+        judge_clock(a);
+}
+
 void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;

@@ -13,6 +13,11 @@ static const struct {
 #include "hearsay/problems.def"
 };
 
+static const char *const own_summaries[HS_HEALTH_CODES] = {
+#define OWN(problem, summary) [HS_HEALTH_##problem] = (summary),
+#include "hearsay/problems.def"
+};
+
 static const struct hs_condition_row conditions[HS_CONDITIONS] = {
 #define CONDITION(problem, event, counter, keys, traits, begin, end, evidence) \
     {HS_HEALTH_##problem, traits, evidence},
@@ -41,6 +46,12 @@ const char *hs_health_remedy(enum hs_health_code c)
 {
     HS_ASSERT(c < HS_HEALTH_CODES);
     return problems[c].remedy;
+}
+
+const char *hs_health_own_summary(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return own_summaries[c];
 }
 
 enum hs_health_severity hs_health_severity(enum hs_health_code c)

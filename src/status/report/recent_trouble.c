@@ -50,7 +50,9 @@ static void judge_returns(const struct trouble *t, const struct hs_health_facts 
 
 static void judge_links(const struct hs_health_facts *f, struct hs_health_report *r)
 {
-    for (uint32_t ix = 1, peers_n = 0; ix < f->topo->nodes_n && peers_n < PEERS_MAX; ix++) {
+    uint32_t peers_n = 0;
+
+    for (uint32_t ix = 1; ix < f->topo->nodes_n && peers_n < PEERS_MAX; ix++) {
         const struct hs_topo_node *n = &f->topo->nodes[ix];
         if ((n->link_to_ms == 0 && n->link_from_ms == 0) ||
             r->nodes[ix].state > HS_HEALTH_NODE_PFAIL)
@@ -63,6 +65,11 @@ static void judge_links(const struct hs_health_facts *f, struct hs_health_report
                           "retransmitted %" PRIu64 " of %" PRIu64 " segments",
                           LABEL_OF(n), link.repeats_n, link.segments_n);
     }
+    uint32_t lossy_n = r->counts[HS_HEALTH_LOSSY];
+
+    if (lossy_n > 1 && 2 * lossy_n > peers_n)
+        hs_health_add(f, r, HS_HEALTH_HOST_LOSSY, NULL, "%u of this node's %u links lose packets",
+                      lossy_n, peers_n);
 }
 
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,

@@ -14,10 +14,10 @@ struct hs_status {
 static hs_status_gather *sources[HS_STATUS_SOURCES_MAX];
 static uint32_t sources_n;
 
-void hs_status_add_source(hs_status_gather *gather)
+void hs_status_add_source(hs_status_gather *source)
 {
     HS_ASSERT(sources_n < HS_STATUS_SOURCES_MAX);
-    sources[sources_n++] = gather;
+    sources[sources_n++] = source;
 }
 
 struct hs_status *hs_status_create(const struct hs_status_conf *conf)
@@ -84,8 +84,9 @@ static void add_reported(struct hs_status *s, struct hs_status_report *h)
     h->facts.restart_for = h->reported.reload.restart_for;
 }
 
-struct hs_status_report *hs_status_begin(struct hs_status *s, const struct hs_published *own,
-                                         uint32_t reader)
+/* Returns a report that is yet to be assessed. */
+static struct hs_status_report *gather(struct hs_status *s, const struct hs_published *own,
+                                       uint32_t reader)
 {
     const struct hs_status_conf *conf = &s->conf;
     struct hs_status_report *h = hs_alloc(sizeof(*h));
@@ -113,7 +114,24 @@ struct hs_status_report *hs_status_begin(struct hs_status *s, const struct hs_pu
         hs_status_end(h);
         return NULL;
     }
-    hs_health_assess(&h->facts, h->report.nodes, &h->report);
+    return h;
+}
+
+struct hs_status_report *hs_status_begin(struct hs_status *s, const struct hs_published *own,
+                                         uint32_t reader)
+{
+    struct hs_status_report *h = gather(s, own, reader);
+    if (h != NULL)
+        hs_health_assess(&h->facts, h->report.nodes, &h->report);
+    return h;
+}
+
+struct hs_status_report *hs_status_begin_own(struct hs_status *s, const struct hs_published *own,
+                                             uint32_t reader)
+{
+    struct hs_status_report *h = gather(s, own, reader);
+    if (h != NULL)
+        hs_health_assess_own(&h->facts, h->report.nodes, &h->report);
     return h;
 }
 

@@ -58,6 +58,8 @@ void commands_hearsay_leave(struct call *c)
     r->answer = answer_ok;
 }
 
+enum { DRAIN_REASON_MAX = 255 }; /* each instance announces a copy */
+
 static void answer_drain(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.err == HS_CMD_OK)
@@ -71,10 +73,25 @@ static void answer_drain(struct hs_resp_sink *out, struct session *s, struct com
 
 void commands_hearsay_drain(struct call *c)
 {
+    char reason[DRAIN_REASON_MAX + 1] = "";
+    if (c->argc > 3) {
+        commands_wrong_arity(c);
+        return;
+    }
+    if (c->argc == 3 && c->argv[2].n > DRAIN_REASON_MAX) {
+        commands_error(c->s, "ERR The reason may have at most %d bytes", DRAIN_REASON_MAX);
+        return;
+    }
     struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_DRAIN;
     r->base.cmd.is_drained = commands_arg_is(&c->argv[1], "drain");
     r->answer = answer_drain;
+    if (c->argc == 3)
+        commands_arg_text(&c->argv[2], reason, sizeof(reason));
+    /* A repeated drain without a reason keeps its reason. */
+    bool keeps = c->argc == 2 && r->base.cmd.is_drained && c->view->topo->nodes[0].is_drained;
+    if (c->a->conf.explain_drain != NULL && !keeps)
+        c->a->conf.explain_drain(reason);
 }

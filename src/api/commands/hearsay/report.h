@@ -25,6 +25,12 @@ static inline void report_id(struct hs_resp_sink *out, const char *key, const st
 /* The pair "tags". */
 void report_tags(struct hs_resp_sink *out, const struct hs_topo_node *n);
 
+/* why_services.c */
+/* Whether the member reports a problem of its own, or has a failing instance. */
+bool why_has_faults(const struct hs_topo *t, const struct hs_topo_node *n);
+/* Appends sentences to an explanation. */
+void why_services(struct hs_buffer *out, const struct hs_topo *t, uint32_t ix);
+
 /* NULL after an error reply. End it with hs_status_end(). */
 struct hs_status_report *report_begin(struct session *s, const struct hs_published *own);
 /* One pair: the problems of that node, or all if it is NULL. */

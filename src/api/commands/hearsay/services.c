@@ -15,6 +15,7 @@ struct question {
     const struct hs_arg *unless; /* NULL unless the client follows the service */
     int state;                   /* enum hs_instance_state, or STATES for any */
     bool wants_summary;
+    const struct hs_arg *member; /* a name, an IP address or the start of an ID; or NULL */
 };
 
 /* One service as DNS would answer it, and the same without a preferred zone. */
@@ -54,6 +55,8 @@ static const char *read_question(const struct listing *l, struct question *q)
                 return "the state must be passing, failing, drained or down";
         } else if (commands_arg_is(a, "unless") && has_value && is_named && q->unless == NULL) {
             q->unless = &l->argv[++i];
+        } else if (commands_arg_is(a, "member") && has_value && q->member == NULL) {
+            q->member = &l->argv[++i];
         } else if (commands_arg_is(a, "summary")) {
             q->wants_summary = true;
         } else {
@@ -104,9 +107,18 @@ static enum hs_instance_state state_of(const struct answer *a, const struct hs_i
     return is_near ? HS_INSTANCE_PASSING : hs_selection_state(&a->all, in);
 }
 
+enum { ID_PREFIX_MIN = 8 }; /* as hearsayctl shows an ID */
+
+static bool is_member(const struct hs_topo_node *n, const struct hs_arg *a)
+{
+    return commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
+           (a->n >= ID_PREFIX_MIN && a->n <= HS_ID_LEN && memcmp(a->p, n->id.hex, a->n) == 0);
+}
+
 static bool is_shown(const struct question *q, const struct answer *a, const struct hs_instance *in)
 {
-    return (q->state == STATES || q->state == (int)state_of(a, in)) && has_tags(q, in);
+    return (q->state == STATES || q->state == (int)state_of(a, in)) && has_tags(q, in) &&
+           (q->member == NULL || is_member(&q->topo->nodes[in->node], q->member));
 }
 
 static void put_definition(struct hs_resp_sink *out, const struct hs_definition *d)
@@ -182,7 +194,7 @@ static size_t count_elements(const struct listing *l, const struct question *q)
     size_t elements_n = 0;
     for (uint32_t i = 0; i < q->services_n; i++) {
         uint32_t n = q->services[i]->instances.n;
-        if (q->tags_n > 0 || q->state != STATES) {
+        if (q->tags_n > 0 || q->state != STATES || q->member != NULL) {
             struct answer a = select_for(l, q, i, &scratch);
             n = count(q, &a, (uint32_t[STATES]){0});
         }

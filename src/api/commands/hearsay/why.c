@@ -114,7 +114,8 @@ static void explain_ok(const struct question *q, struct hs_buffer *t)
     else if (silence_ms(q) >= SILENT_MS)
         explain_silence(q, t);
     else
-        hs_buffer_printf(t, "healthy: there are no failure reports");
+        hs_buffer_printf(t, "%s: there are no failure reports",
+                         why_has_faults(q->topo, q->node) ? "up" : "healthy");
 }
 
 /* The worst problem of the node; NULL if it works. */
@@ -171,11 +172,7 @@ static void explain(const struct question *q, struct hs_buffer *t)
         hs_buffer_printf(t, "%s", p->evidence);
     else if (state != HS_HEALTH_NODE_UNKNOWN)
         explain_ok(q, t);
-    if (q->node->is_drained && !q->node->has_left)
-        hs_buffer_printf(t,
-                         "%sThe member is drained, so its instances are out of rotation. Run "
-                         "'hearsayctl undrain' on that member",
-                         t->n > 0 ? ". " : "");
+    why_services(t, q->topo, (uint32_t)(q->node - q->topo->nodes));
 }
 
 static void put_accuser(struct hs_resp_sink *out, const struct question *q,
@@ -229,7 +226,7 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     const struct hs_topo_node *n = q->node;
     struct hs_buffer why = {0};
     explain(q, &why);
-    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3 + LINK_TEST_PAIRS);
+    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3 + LINK_TEST_PAIRS + (size_t)q->topo->is_fleet);
     links_put_node(out, n);
     report_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
     report_text(out, "state", hs_health_state_label(q->is.state));
@@ -255,6 +252,8 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     report_text(out, "cluster-state", cluster_state(q));
     report_problems(out, &q->health->report, n);
     links_put_test(out, &q->test);
+    if (q->topo->is_fleet)
+        report_text(out, "release", hs_self_report_of(n).release);
 }
 
 static void test_link(struct question *q, const struct hs_commands_conf *conf, bool is_requested)

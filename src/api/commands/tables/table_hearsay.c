@@ -7,8 +7,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
     CMD("ask", -4, PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<channel> <message> [TIMEOUT <ms>] [REPLIES]: publishes, and waits for every member",
         commands_hearsay_ask),
-    CMD("drain", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
-        ": takes this node's services out of rotation, also across a restart",
+    CMD("drain", -2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        "[<reason>]: takes this node's services out of rotation, also across a restart",
         commands_hearsay_drain),
     CMD("events", -3, READ | PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "LAST [<n>]|ON [<pattern> ...]|OFF: lists past events, or subscribes to new ones",
@@ -20,7 +20,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         ": each peer's round-trip times and last traffic in each direction",
         commands_hearsay_links),
     CMD("members", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[TAG <key> <value>]... [STATE ok|pfail|fail|left|unstable]: the members that match all "
+        "[TAG <key> <value>]... [STATE <state>] [RELEASE <release>] [PROBLEM <code>]: the members "
+        "that match all "
         "filters",
         commands_hearsay_members),
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
@@ -32,7 +33,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         ": lets this master's restored store overwrite replicas that have more data",
         commands_hearsay_restore),
     CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[<name>|* [TAG <tag>]... [STATE <state>] [SUMMARY] [UNLESS <digest>]]: the instances of "
+        "[<name>|* [TAG <tag>]... [STATE <state>] [MEMBER <name>] [SUMMARY] [UNLESS <digest>]]: "
+        "the instances of "
         "services",
         commands_hearsay_services),
     CMD("status", -2, READ | LOADING | STALE, "hearsay", "7.2.0",

@@ -52,7 +52,43 @@ static void put_tolerance(struct hs_buffer *t, const struct metrics_row *row,
         hs_buffer_printf(t, "%s %u\n", row->name, now->health->report.tolerated_max);
 }
 
+static void put_census(struct hs_buffer *t, const struct metrics_row *row,
+                       const struct hs_census *c)
+{
+    for (uint32_t i = 0; i < c->n; i++)
+        hs_buffer_printf(t, "%s{%s=\"%s\"} %u\n", row->name, row->where, c->groups[i].word,
+                         c->groups[i].members_n);
+    if (c->others_n > 0)
+        hs_buffer_printf(t, "%s{%s=\"other\"} %u\n", row->name, row->where, c->others_n);
+}
+
+static void put_releases(struct hs_buffer *t, const struct metrics_row *row,
+                         const struct metrics_now *now)
+{
+    put_census(t, row, &now->health->report.census.releases);
+}
+
+static void put_problems(struct hs_buffer *t, const struct metrics_row *row,
+                         const struct metrics_now *now)
+{
+    put_census(t, row, &now->health->report.census.problems);
+}
+
+static void put_drained(struct hs_buffer *t, const struct metrics_row *row,
+                        const struct metrics_now *now)
+{
+    if (now->cluster->topo->is_fleet)
+        hs_buffer_printf(t, "%s %u\n", row->name, now->health->report.census.drained_n);
+}
+
 static const struct metrics_row rows[] = {
+    FAMILY(GAUGE, "hearsay_fleet_members_by_release", put_releases, "release",
+           "Members that are up, by their release. Only in a fleet."),
+    FAMILY(GAUGE, "hearsay_fleet_members_by_problem", put_problems, "code",
+           "Members that are up and report this problem of their own. Only in a fleet, and only "
+           "codes that some member reports."),
+    FAMILY(GAUGE, "hearsay_fleet_drained_members", put_drained, "",
+           "Members that are up and drained. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_fleet_members", put_members, "state",
            "Members by state: ok, suspected, unstable, failed or left. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_fleet_restarting_members", put_restarting, "",

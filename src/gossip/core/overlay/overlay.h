@@ -68,6 +68,7 @@ void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t 
 /* member_texts.c. The pointers are valid until the next record is stored. */
 struct member_texts {
     const char *hostname, *nodename, *client_ipv4, *client_ipv6, *zone, *tags, *services;
+    const char *self_report;
     const char *shard_id; /* HS_ID_LEN bytes, or NULL */
     struct hs_key_ids keys;
     uint16_t client_port, client_tls_port;
@@ -146,6 +147,7 @@ int64_t core_mesh_flush_at(const struct hs_core *c);
 void core_tags_set_own(struct hs_core *c, const char *text);
 bool core_services_set_own(struct hs_core *c, const struct hs_offer *offer);
 bool core_services_set_drained(struct hs_core *c, bool is_drained);
+bool core_self_report_set(struct hs_core *c, const char *text);
 
 /* own_receipts.c */
 void core_receipt_expect(struct hs_core *c, struct neighbour *n);

@@ -1,4 +1,5 @@
-/* own_changes.c - stores a change of this node's tags, instances or drain for its next record. */
+/* own_changes.c - stores a change of this node's tags, instances, drain or report for its next
+ * record. */
 #include "overlay/overlay.h"
 
 void core_tags_set_own(struct hs_core *c, const char *text)
@@ -46,5 +47,21 @@ bool core_services_set_drained(struct hs_core *c, bool is_drained)
     if (!core_services_store(c, SELF, core_services_of(c, SELF)->text, is_drained))
         return false;
     announce(c);
+    return true;
+}
+
+bool core_self_report_set(struct hs_core *c, const char *text)
+{
+    uint32_t size = 1;
+
+    if (strcmp(text, c->own.self_report) == 0)
+        return false;
+    while (text[size - 1] != '\0')
+        size++;
+    HS_ASSERT(size <= sizeof(c->own.self_report));
+    memcpy(c->own.self_report, text, size);
+    c->mesh.is_own_due = true;
+    core_node_changed(c, SELF);
+    core_budget_change(c);
     return true;
 }

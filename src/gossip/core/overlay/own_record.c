@@ -23,6 +23,13 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
         ext_len += core_life_put(c, pong + HS_HDR_LEN + ext_len);
         ext_n++;
     }
+    /* Only the longest names, together with the most tags and services, leave no room. */
+    if (c->own.self_report[0] != '\0' &&
+        ext_len + hs_wire_ext_string_len(c->own.self_report) <= HS_RECORD_EXT_MAX) {
+        ext_len += hs_wire_put_ext_string(pong + HS_HDR_LEN + ext_len, HS_EXT_SELF_REPORT,
+                                          c->own.self_report);
+        ext_n++;
+    }
     hs_put64(pong + HS_OFF_OFFSET, (uint64_t)cold_of(c, SELF)->repl_offset);
     hs_put16(pong + HS_OFF_FLAGS, hs_get16(pong + HS_OFF_FLAGS) & ~HS_NODE_MIGRATE_TO & 0xffff);
     hs_wire_finish(pong, HS_MSG_PONG, 0, ext_n, HS_HDR_LEN + ext_len);

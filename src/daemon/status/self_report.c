@@ -1,0 +1,50 @@
+/* self_report.c - keeps a fleet member's report about itself current (self_report.h). */
+#include "daemon_int.h"
+
+#include <string.h>
+
+void daemon_self_report_begin(struct daemon *d)
+{
+    struct self_report *s = &d->self_report;
+
+    if (!hs_conf_is_fleet(&d->conf))
+        return;
+    s->announced.turn = (uint16_t)hs_hash(d->boot->nodes[0].id.hex, HS_ID_LEN);
+    hs_health_self_report(&s->announced, hs_build_version, d->conf.node_timeout_ms, s->texts[0]);
+    d->boot->nodes[0].self_report = s->texts[0];
+}
+
+/* The owner borrows the text. It has finished with one order when it accepts the next, so two
+ * buffers are enough. A refused order is repeated at the next review. */
+static void order(struct daemon *d, const char text[HS_SELF_REPORT_SIZE])
+{
+    struct self_report *s = &d->self_report;
+    char *lent = s->texts[(s->orders_n + 1) % 2];
+
+    if (strcmp(text, s->texts[s->orders_n % 2]) == 0)
+        return;
+    memcpy(lent, text, HS_SELF_REPORT_SIZE);
+    s->orders_n +=
+        hs_owner_order(d->owner, &(struct hs_cmd){.type = HS_CMD_SELF_REPORT, .self_report = lent});
+}
+
+void daemon_self_report_review(struct daemon *d)
+{
+    uint32_t reader = daemon_reader(d, READER_MAIN);
+    char text[HS_SELF_REPORT_SIZE];
+
+    if (!hs_conf_is_fleet(&d->conf))
+        return;
+    const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
+    struct hs_status_report *h = hs_status_begin_own(d->status, view, reader);
+
+    if (h != NULL) {
+        hs_health_announce(&d->self_report.announced, &h->report, view->topo->nodes_n,
+                           hs_clock().mono);
+        hs_status_end(h);
+    }
+    hs_health_self_report(&d->self_report.announced, hs_build_version, view->conf.node_timeout_ms,
+                          text);
+    hs_snapshot_end(d->snapshot, reader);
+    order(d, text);
+}

@@ -1,0 +1,88 @@
+/* fleet.c - what the other members report about themselves.
+ *
+ * All of it is advice here. The member that has a problem reports it with its own severity.
+ */
+#include "health_int.h"
+
+#include "hearsay/buffer.h"
+#include "hearsay/self_report.h"
+
+static void put_examples(struct hs_buffer *out, const struct hs_topo *t,
+                         const struct hs_census_group *g)
+{
+    for (uint32_t i = 0; i < g->members_n && i < HS_CENSUS_EXAMPLES; i++) {
+        const struct hs_topo_node *n = &t->nodes[g->examples[i]];
+        hs_buffer_printf(out, "%s%.40s%s%s", i > 0 ? ", " : "", n->nodename,
+                         n->nodename[0] != '\0' ? " at " : "", ADDRESS(n));
+    }
+    hs_buffer_puts(out, g->members_n > HS_CENSUS_EXAMPLES ? ", ..." : "");
+}
+
+static enum hs_health_code code_named(const char *name)
+{
+    enum hs_health_code code = 0;
+    while (code < HS_HEALTH_CODES && strcmp(hs_health_code_name(code), name) != 0)
+        code++;
+    return code;
+}
+
+/* A later release may have codes that this release lacks. */
+static void add_problem(struct assessment *a, const struct hs_census_group *g,
+                        const struct hs_topo_node *subject)
+{
+    char text[HS_HEALTH_TEXT_LEN], remedy[HS_HEALTH_REMEDY_LEN];
+    struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
+    enum hs_health_code code = code_named(g->word);
+    const char *summary = code < HS_HEALTH_CODES ? hs_health_own_summary(code) : NULL;
+
+    hs_buffer_printf(&out, "%s (%s) on %u member%s: ", summary != NULL ? summary : "a problem",
+                     g->word, g->members_n, health_plural(g->members_n));
+    put_examples(&out, a->topo, g);
+    snprintf(remedy, sizeof(remedy), "'hearsayctl status' there has the details%s%s",
+             summary != NULL ? ". " : "", summary != NULL ? hs_health_remedy(code) : "");
+    health_add_cause(a, HS_HEALTH_MEMBER_PROBLEM, subject, remedy, "%s", text);
+}
+
+/* This node's own problems are in the report already. */
+static void judge_problems(struct assessment *a, const struct hs_census *c)
+{
+    const struct hs_topo_node *focus = a->facts->focus;
+    for (const struct hs_census_group *g = c->groups; g < c->groups + c->n; g++)
+        if (focus != NULL && hs_self_report_counts(focus) && hs_self_report_has(focus, g->word))
+            add_problem(a, g, focus);
+        else if (g->members_n > 1)
+            add_problem(a, g, NULL);
+        else if (g->examples[0] != 0)
+            add_problem(a, g, &a->topo->nodes[g->examples[0]]);
+}
+
+/* Names the members of the smallest group, which are the likely exceptions. */
+static void judge_agreement(struct assessment *a, const struct hs_census *c,
+                            enum hs_health_code code, const char *what, const char *unit)
+{
+    char text[HS_HEALTH_TEXT_LEN];
+    struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
+    const struct hs_census_group *smallest = c->groups;
+
+    if (c->n < 2)
+        return;
+    for (const struct hs_census_group *g = c->groups; g < c->groups + c->n; g++) {
+        hs_buffer_printf(&out, "%s%s%s on %u", g > c->groups ? ", " : "", g->word, unit,
+                         g->members_n);
+        smallest = g->members_n <= smallest->members_n ? g : smallest;
+    }
+    hs_buffer_printf(&out, ". With %s%s: ", smallest->word, unit);
+    put_examples(&out, a->topo, smallest);
+    health_add(a, code, NULL, "the members have different %s: %s", what, text);
+}
+
+void health_judge_fleet(struct assessment *a)
+{
+    struct hs_fleet_census *c = &a->report->census;
+
+    hs_self_report_census(a->topo, c);
+    judge_problems(a, &c->problems);
+    judge_agreement(a, &c->releases, HS_HEALTH_RELEASES_DIFFER, "releases", "");
+    judge_agreement(a, &c->timeouts, HS_HEALTH_SETTINGS_DIFFER, "values of cluster-node-timeout",
+                    " ms");
+}
