@@ -160,8 +160,8 @@ class Secrets(FleetCase):
         self.assertNotRegex(self.public.read_text(), r"(?m)^user|Needs")
         self.write("data/users.acl", "user default off\nuser app on >other +@all\n")
         node.process.send_signal(signal.SIGHUP)
-        self.wait(lambda: "users.acl:2: 'user app' has changed" in node.read_log())
-        self.assertIn("never writes it", ask(node, "app it's", "ACL", "SAVE"))
+        self.wait(lambda: "Reloaded the users." in node.read_log())
+        self.assertIn("never writes it", ask(node, "app other", "ACL", "SAVE"))
 
     def test_a_renamed_command_stops_the_start_while_a_user_may_run_it(self):
         hidden, locked = 'rename-command Config ""\n', "user default on >p +@all -config\n"

@@ -35,6 +35,7 @@ kill $(jobs -p)
 # Blocks that are not run, by their first words, with the reason.
 NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
+    "hearsayctl -p 7380 events +node": "it never ends; tests/ctl/test_handlers.py runs handlers",
     JOIN_REDIS: "it has its own test",
 }
 

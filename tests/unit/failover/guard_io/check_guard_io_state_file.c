@@ -229,6 +229,7 @@ START_TEST(a_hung_disk_does_not_block_the_probe)
         hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = path});
     ck_assert_ptr_nonnull(p);
     hs_guard_io_pause(p, 60, "new kernels");
+    p->now = hs_clock().mono.ms; /* a flush reads the real clock */
     guard_io_state_save(p);
     guard_io_state_save(p);
     ck_assert_ptr_nonnull(p->file.save);
