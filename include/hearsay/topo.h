@@ -310,12 +310,12 @@ static inline const char *hs_topo_tags(const struct hs_topo_node *n)
     return n->tags != NULL ? n->tags : "";
 }
 
-/* A node's services, as services.h describes them; "" if it has none or has left. */
 static inline const char *hs_topo_self_report(const struct hs_topo_node *n)
 {
     return n->self_report != NULL ? n->self_report : "";
 }
 
+/* A node's services, as services.h describes them; "" if it has none or has left. */
 static inline const char *hs_topo_services(const struct hs_topo_node *n)
 {
     return n->services != NULL && !n->has_left ? n->services : "";
