@@ -14,6 +14,9 @@
 
 enum { HS_SELF_REPORT_SIZE = HS_HOSTNAME_MAX + 1, HS_RELEASE_SIZE = 48, HS_PROBLEM_CODE_SIZE = 48 };
 
+/* A member with a report gets a connection from another such member in each period. */
+enum { HS_KNOCK_MS = 25000 };
+
 #define HS_RELEASE_UNSTATED "1.10.0 or older"
 
 /* The words have only letters, digits and the characters .+-~, so they need no escaping. */

@@ -86,6 +86,12 @@ struct self_report {
     uint32_t orders_n;
 };
 
+struct knock {
+    bool is_open;
+    int fd;
+    int64_t due_ms;
+};
+
 struct daemon {
     struct hs_server server; /* first: the part that plug-ins see */
     struct hs_conf conf;
@@ -114,6 +120,7 @@ struct daemon {
     struct hs_script *script; /* NULL: none is configured */
     struct hs_status *status;
     struct self_report self_report;
+    struct knock knock;
     struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
@@ -235,6 +242,8 @@ bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 /* self_report.c. The first completes d->boot. */
 void daemon_self_report_begin(struct daemon *d);
 void daemon_self_report_review(struct daemon *d);
+/* knock.c. Call about once per second. */
+void daemon_knock_review(struct daemon *d);
 
 /* edits.c. Applies the edited live directives and users, and notes the outcome. */
 void daemon_apply_edits(struct daemon *d, const struct hs_conf *written,

@@ -37,6 +37,8 @@ struct link_probe {
 /* causes.c: sets the result. `fmt` gives what the test has seen. */
 void link_probe_end(struct link_probe *p, enum link_cause cause, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* steps.c: starts to connect. `source_ip` may be NULL. Returns the socket, or -1. */
+int link_dial(const char *ip, uint16_t port, const char *source_ip, int *err);
 /* steps.c: blocks for up to 12 s, and sets the result. */
 void link_probe_run(struct link_probe *p);
 

@@ -91,14 +91,12 @@ static void explain_error(struct link_probe *p, int err, bool was_sent)
         link_probe_end(p, CAUSE_UNTESTED, "the connection failed: %s", strerror(err));
 }
 
-/* Starts to connect from the source address of the bus links. Returns the socket, or -1. */
-static int dial(const struct link_probe *p, int *err)
+int link_dial(const char *ip, uint16_t port, const char *source_ip, int *err)
 {
     struct sockaddr_in6 from = {0}, to = {0};
-    uint32_t len = hs_socket_address(p->ip, p->port, &to);
+    uint32_t len = hs_socket_address(ip, port, &to);
     bool is_v6 = to.sin6_family == AF_INET6;
-    bool binds =
-        p->asker.source_ip != NULL && hs_socket_address(p->asker.source_ip, 0, &from) == len;
+    bool binds = source_ip != NULL && hs_socket_address(source_ip, 0, &from) == len;
     int fd = socket(to.sin6_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd < 0 || (binds && bind(fd, (struct sockaddr *)&from, len) != 0)) {
@@ -122,7 +120,7 @@ static bool gets_reply(struct link_probe *p, int fd)
 
     for (int ms = ATTEMPT_MS; ms < CONNECT_MS && !has_reply && !atomic_load(p->asker.stop);
          ms += ATTEMPT_MS) {
-        int err, further = dial(p, &err);
+        int err, further = link_dial(p->ip, p->port, p->asker.source_ip, &err);
         has_reply = await(p, fd, POLLOUT, ATTEMPT_MS);
         if (further < 0)
             continue;
@@ -175,7 +173,7 @@ static bool reacts(struct link_probe *p, int fd)
 
 static bool reaches_process(struct link_probe *p)
 {
-    int err = 0, fd = dial(p, &err);
+    int err = 0, fd = link_dial(p->ip, p->port, p->asker.source_ip, &err);
 
     if (fd < 0) {
         link_probe_end(p, CAUSE_UNTESTED, "this node cannot open a socket: %s", strerror(err));

@@ -137,6 +137,7 @@ int daemon_signals_wait(struct daemon *d)
             throttling_ms = daemon_throttling_review(d);
             daemon_saturation_review(d);
             daemon_self_report_review(d);
+            daemon_knock_review(d);
             if (review_ms == INT64_MAX)
                 daemon_status_review(d, STATUS_RUNS);
         }

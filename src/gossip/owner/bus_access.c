@@ -61,6 +61,7 @@ static void note_accepted(struct hs_owner *o, const struct hs_conn_up *up, bool 
         t->shown.denied_ms = o->now.mono.ms;
         memcpy(t->shown.denied_ip, up->peer_ip, HS_IP_LEN);
     }
+    t->accepted_ms = o->now.mono.ms;
     if (strcmp(up->peer_ip, up->local_ip) != 0 || t->port == PORT_INVITED)
         t->port = PORT_REACHED;
 }

@@ -7,6 +7,7 @@
 
 #include "hearsay/core_diagnosis.h"
 #include "hearsay/link_facts.h"
+#include "hearsay/self_report.h"
 
 #include <string.h>
 
@@ -17,6 +18,7 @@ enum {
     LAG_MS = 1000,       /* far above a round trip between continents */
     PORT_TEST_MS = 8000, /* allows three retransmissions of a SYN */
     PORT_RETRY_MS = 30000,
+    PORT_QUIET_MS = HS_KNOCK_MS + 5000,
 };
 
 static void show(struct hs_owner *o, bool *flag, bool value)
@@ -78,6 +80,10 @@ static void review_port(struct hs_owner *o)
 {
     struct troubles *t = &o->troubles;
 
+    if (t->port == PORT_REACHED && o->now.mono.ms - t->accepted_ms > PORT_QUIET_MS) {
+        t->port = PORT_UNTESTED;
+        t->port_due_ms = o->now.mono.ms;
+    }
     if (t->port == PORT_REACHED || o->now.mono.ms < t->port_due_ms || !owner_may_step(o))
         return;
     if (t->port_due_ms != 0 && may_test_port(o)) {

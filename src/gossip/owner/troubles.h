@@ -8,7 +8,7 @@ enum port_state {
     PORT_UNTESTED,
     PORT_INVITED, /* the neighbours were asked to connect */
     PORT_UNREACHED,
-    PORT_REACHED,
+    PORT_REACHED, /* lasts while connections keep arriving */
 };
 
 struct troubles {
@@ -17,7 +17,7 @@ struct troubles {
     int64_t sampled_ms;
     int64_t wait_ms, backlog_ms, lag_ms; /* each rises while its fault holds, and falls otherwise */
     enum port_state port;
-    int64_t port_due_ms;
+    int64_t port_due_ms, accepted_ms;
 };
 
 /* Call in each iteration, before its input. */
