@@ -89,7 +89,8 @@ static int start(struct broadcast *b, struct member *members, bool publishes)
             (void)refuse("skipping the member at %s: %s", s->name, why);
             if (++b->unreachable_n > UNREACHABLE_MAX)
                 return refuse("more than %d members are unreachable. Run the tool where the "
-                              "addresses in CLUSTER NODES can be reached",
+                              "addresses in CLUSTER NODES can be reached. If the members are in "
+                              "protected mode, use --mode check, which needs only one member",
                               UNREACHABLE_MAX);
             continue;
         }
@@ -98,7 +99,8 @@ static int start(struct broadcast *b, struct member *members, bool publishes)
             return refuse("not enough memory for the client on %s", s->name);
     }
     if (*n == 0 || (b->members_n > 1 && b->unreachable_n == b->members_n - 1))
-        return refuse("too few members accept a connection");
+        return refuse("too few members accept a connection. If they are in protected mode, use "
+                      "--mode check, which needs only one member");
     return 0;
 }
 

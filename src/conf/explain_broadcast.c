@@ -131,8 +131,10 @@ static void print_window(const struct broadcast *b)
     double messages = (double)WINDOW_BYTES / (b->payload + BODY_BYTES + HS_RUN_HDR_LEN);
 
     printf("\nOne publisher sends at most 1 MiB per round trip to the farthest zone. At %d ms,\n"
-           "that is %.0f messages per second. This rate needs a round trip below %.1f ms.\n",
-           DISTANT_MS, messages * 1000 / DISTANT_MS, 1000 * messages / b->rate);
+           "that is %.0f messages per second.\n",
+           DISTANT_MS, messages * 1000 / DISTANT_MS);
+    if (messages < b->rate)
+        printf("This rate needs a round trip below %.1f ms.\n", 1000 * messages / b->rate);
 }
 
 static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,

@@ -98,7 +98,7 @@ class Broadcast(lib.Case):
         self.assertAlmostEqual(total, own + relay, delta=0.02)
         self.assertGreater(limit, 10 * total)
         self.assertIn("calibrated on this host", text)
-        self.assertRegex(text, r"At 250 ms,\nthat is 39\d\d messages .* below 9\d\d\.\d ms")
+        self.assertRegex(text, r"At 250 ms,\nthat is 39\d\d messages .*\n.* below 9\d\d\.\d ms")
 
     def test_the_flags_apply_or_are_named(self):
         self.assertNotIn("broadcast", explain("--nodes", 50))

@@ -16,8 +16,9 @@ const struct command commands[] = {
      "interruption, run the same command again. Redis and Valkey servers are never changed.",
      "create --nodes 6 --replicas 1"},
     {"why", " NODE", "wM", 1, 1, run_why, "Explain the state of a node.",
-     "Shows when the state changed and which masters report the node as failing. The exit status\n"
-     "is 0 only if the state is ok and a replica replicates.",
+     "Shows when the state changed, who reports the node as failing, and a fleet member's own\n"
+     "problems and failing instances. The exit status is 0 only if the state is ok, and, for a\n"
+     "replica, if it replicates.",
      "why 127.0.0.1:7003"},
     {"events", " [PATTERN...]", "Lf", 0, INT_MAX, run_events,
      "Show recent events, or run a command for each new event.",

@@ -77,10 +77,23 @@ bool query_is_in_scope(struct MHD_Connection *c, const char *datacenter, struct 
     return true;
 }
 
+static const struct {
+    const char *path, *advice;
+} replacements[] = {
+    {"/v1/agent/reload", "send SIGHUP to hearsayd"},
+    {"/v1/agent/force-leave", "run 'hearsayctl forget MEMBER'"},
+    {"/v1/agent/leave", "stop hearsayd, which then leaves its fleet"},
+    {"/v1/agent/join", "set the directive 'join'"},
+};
+
 bool query_refuse_path(const char *path, struct refusal *r)
 {
     if (strncmp(path, "/v1/", strlen("/v1/")) != 0)
         return refuse(r, MHD_HTTP_NOT_FOUND, "the paths of Consul's API start with /v1/");
+    for (size_t i = 0; i < sizeof(replacements) / sizeof(replacements[0]); i++)
+        if (strncmp(path, replacements[i].path, strlen(replacements[i].path)) == 0)
+            return refuse(r, MHD_HTTP_NOT_IMPLEMENTED, "%s is not implemented: %s",
+                          replacements[i].path, replacements[i].advice);
     return refuse(r, MHD_HTTP_NOT_IMPLEMENTED,
                   "%.80s is not implemented: hearsayd serves only service discovery, without the "
                   "key-value store, sessions, locks, Connect, ACLs, events and catalog writes",

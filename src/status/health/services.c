@@ -40,7 +40,8 @@ void health_judge_services(struct assessment *a)
     for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)
         health_add_cause(
             a, HS_HEALTH_SERVICE_DOWN, NULL,
-            "Start the service again, or remove the member with 'hearsayctl forget'",
+            "Start the service again, or run 'hearsayctl forget' with a member that 'hearsayctl "
+            "members --state left' lists",
             "the service %s has no passing instance: it was failing when its last member left",
             t->outages.services[i]);
 }

@@ -154,13 +154,22 @@ static bool is_down(struct call *c)
     return true;
 }
 
+static void refuse_unserved(struct call *c)
+{
+    commands_error(
+        c->s, "CLUSTERDOWN Hash slot not served%s",
+        c->view->topo->is_fleet
+            ? ": a fleet has no slots, keys or shard channels. PUBLISH and SUBSCRIBE work"
+            : "");
+}
+
 /* True if a command on this slot is to be carried out here; replies if not. */
 static bool is_served_here(struct call *c, const struct placed *p)
 {
     const struct hs_topo *t = c->view->topo;
     uint16_t owner = t->owner[p->slot];
     if (owner == HS_TOPO_NONE) {
-        commands_error(c->s, "CLUSTERDOWN Hash slot not served");
+        refuse_unserved(c);
         return false;
     }
     if (is_crossed(c, p) || is_down(c))
@@ -227,7 +236,7 @@ static bool is_shard_served(struct call *c)
         return true;
     uint16_t owner = t->owner[p.slot];
     if (owner == HS_TOPO_NONE) {
-        commands_error(c->s, "CLUSTERDOWN Hash slot not served");
+        refuse_unserved(c);
         return false;
     }
     if (is_crossed(c, &p))
