@@ -27,13 +27,17 @@ enum {
     SHORT_RUN_BYTES = 4096,
     FULL_BYTES = 62,        /* a frame with a full announcement, which every link carries */
     ANNOUNCED_BYTES = 5120, /* after this much of the stream, on average */
+    MINOR_STREAMS = 16,     /* from this many equal streams, all are minor (tree_activity.c) */
+    SPARING_ZONE_NODES = 8, /* a smaller zone spares no announcements (tree_supply.c) */
+    MINOR_BYTES = 650, /* that announce one run of a minor stream among the gates and heralds */
 };
 
-static const double FULL_RATE = 2.5;  /* full announcements per second and link, at most */
-static const double LAZY_RATE = 1.6;  /* brief announcements per second from another neighbour */
-static const double LAZY_LINKS = 1.5; /* of a member, on which the lazy announcements arrive */
-static const double ENTRY_HOPS = 1.4; /* from the publisher into a member's zone */
-static const double DEPTH = 1.45;     /* the deepest member's hops, against the mean */
+static const double MINOR_NODES = 1800; /* members whose changing links add as many bytes again */
+static const double FULL_RATE = 2.5;    /* full announcements per second and link, at most */
+static const double LAZY_RATE = 1.6;    /* brief announcements per second from another neighbour */
+static const double LAZY_LINKS = 1.5;   /* of a member, on which the lazy announcements arrive */
+static const double ENTRY_HOPS = 1.4;   /* from the publisher into a member's zone */
+static const double DEPTH = 1.45;       /* the deepest member's hops, against the mean */
 static const double ZONED_DEPTH = 1.75;
 static const double PAUSES_PER_HOP = 1.1; /* of the mean path, until the last member has read */
 
@@ -94,6 +98,18 @@ static void print_paths(const struct broadcast *b)
            b->zones > 1 ? ", plus the delay between two zones" : "");
 }
 
+/* The bytes per second that announce one stream between zones. `link_bytes` are those of one link.
+ * For a major stream, the standbys in other zones cost about as much as one link of each member. */
+static double crossing_announcements(const struct broadcast *b, double link_bytes)
+{
+    double crossing_part = (b->zones - 1.0) / b->zones;
+
+    if (b->publishers >= MINOR_STREAMS && b->nodes >= b->zones * SPARING_ZONE_NODES)
+        return crossing_part * b->rate / b->batch_n * MINOR_BYTES * (1 + b->nodes / MINOR_NODES);
+    return crossing_part *
+           (b->nodes * link_bytes + at_most(b->rate, STEADY_STANDBY_RATE) * MINOR_BYTES);
+}
+
 static void print_bandwidth(const struct broadcast *b)
 {
     double links = links_of(b), stream = b->rate * message_bytes(b);
@@ -104,10 +120,8 @@ static void print_bandwidth(const struct broadcast *b)
     double announcements =
         b->publishers * (full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate));
     double streams = b->publishers * stream;
-    /* The standbys in other zones cost about as much as one link of each member. */
-    double crossing_part = (b->zones - 1.0) / b->zones;
     double crossing = (b->zones - 1) * streams +
-                      b->publishers * b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);
+                      b->publishers * crossing_announcements(b, full / links + lazy / LAZY_LINKS);
     /* In the trees of the other publishers, a publisher has one child on average. */
     double published = links * stream + (streams - stream) + announcements;
 

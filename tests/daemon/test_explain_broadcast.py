@@ -47,6 +47,19 @@ class Broadcast(lib.Case):
                     self.assert_predicts(text, "between all zones",
                                          (run["zone_bytes"] - idle["zone_bytes"]) / SECONDS)
 
+    def test_traffic_between_zones_is_within_half_for_few_and_many_publishers(self):
+        fleet = ("--fleet", "test", "--nodes", 100, "--zones", 3, "--payload", 8)
+        start = "linger 0ms; at 20s every {}ms until 39999ms publish 1 from 0-{};"
+        idle = self.simulate(100, 3, "")
+        for publishers, period_ms in (1, 50), (4, 100), (20, 500), (100, 2000):
+            with self.subTest(publishers=publishers):
+                run = self.simulate(100, 3, start.format(period_ms, publishers - 1))
+                texts = explain(*fleet, "--broadcast-linger", 0, "--publishers", publishers,
+                                "--rate", publishers * 1000 / period_ms)
+                predicted = float(re.search(r"between all zones +about (\d+)", texts)[1])
+                ratio = predicted * SECONDS / (run["zone_bytes"] - idle["zone_bytes"])
+                self.assertLess(max(ratio, 1 / ratio), 1.5, ratio)
+
     def test_the_busiest_relay_is_within_a_quarter_of_the_load_tools(self):
         load = ("--peers", "1000", "--rate", "100", "--payload", "1000")
         node = self.keep(Node("--fleet", "test"))
