@@ -119,14 +119,13 @@ class Conditions(Hosts):
         self.wait(lambda: "bus-unreached" not in problems(node))
 
     def test_a_port_that_closes_later_is_reported_on_every_member(self):
-        first, closed, _ = self.fleet("aab")
-        self.wait(lambda: not problems(closed))
+        closed, first, _ = self.fleet("aab")  # the seed has accepted connections
         firewall(closed.place, "tcp dport 16379 tcp flags syn drop")
         self.wait(lambda: "bus port cannot be reached" in problems(first).get("member-problem", ""),
                   120)
         self.assertEqual(list(problems(first)), ["member-problem"])
         self.assertIn("bus-unreached", problems(closed))
-        self.assertEqual(ctl(first, "members", "--state", "ok").stdout.count(" ok "), 3)
+        self.assertEqual(len(first.call("HEARSAY", "MEMBERS", "STATE", "ok")), 3)
 
     def test_systemd_shows_the_reason_of_status(self):
         node = self.node("--fleet", "prod", "--join", "127.0.0.1:1")
