@@ -1,6 +1,8 @@
 /* members.c - one page of the member table, and the member that the user has chosen. */
 #include "view.h"
 
+#include "hearsay/self_report.h"
+
 /* A row only counts its further instances. Those that the filter has found come with their tags. */
 enum { ROW_INSTANCES_MAX = 3, ROW_FOUND_MAX = 2 };
 
@@ -74,10 +76,22 @@ static struct view_row row_of(const struct survey *s, uint32_t node)
     return row;
 }
 
-static void put_restart(struct hs_buffer *out, const struct hs_topo_node *n)
+static void put_notes(struct hs_buffer *out, const struct hs_topo *t, uint32_t node)
 {
+    const struct hs_topo_node *n = &t->nodes[node];
+    struct hs_self_report report = hs_self_report_of(n);
+    char code[HS_PROBLEM_CODE_SIZE];
     if (n->is_restarting)
         hs_json_bool(out, "restarting", true);
+    if (n->is_drained)
+        hs_json_string(out, "drained", hs_catalog_drain_reason(t, node));
+    if (!t->is_fleet)
+        return;
+    hs_json_string(out, "release", report.release);
+    hs_json_open(out, "problems", '[');
+    while (hs_self_report_next(&report.problems, code))
+        hs_json_string(out, NULL, code);
+    hs_json_close(out, ']');
 }
 
 void members_put_page(struct hs_buffer *out, const struct survey *s)
@@ -99,7 +113,7 @@ void members_put_page(struct hs_buffer *out, const struct survey *s)
     for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
         hs_json_open(out, NULL, '{');
         view_put_member(out, s, row->index);
-        put_restart(out, &s->topo->nodes[row->index]);
+        put_notes(out, s->topo, row->index);
         dashboard_put_tags(out, &s->topo->nodes[row->index]);
         put_row_instances(out, s, row->index);
         hs_json_close(out, '}');
@@ -114,7 +128,7 @@ void members_put_chosen(struct hs_buffer *out, const struct survey *s)
     struct hs_description d;
     hs_json_open(out, "chosen", '{');
     dashboard_put_node_keys(out, s->topo, s->source->about, s->chosen);
-    put_restart(out, n);
+    put_notes(out, s->topo, s->chosen);
     hs_json_int(out, "hold_left_s", hs_topo_hold_left_s(n, s->topo->taken_ms));
     hs_json_open(out, "services", '[');
     for (uint32_t i = 0; !n->has_left && hs_catalog_describe(s->topo, s->chosen, i, &d); i++) {

@@ -65,6 +65,18 @@ struct view_word *search_word(struct hs_view_cache *c, const struct hs_topo *t, 
 
 /* ---- one text ---- */
 
+/* Ignores the case of ASCII and Latin-1 letters, whose two forms differ in CASE_BIT. */
+static bool is_match(const char *p, const struct needle *w)
+{
+    for (size_t i = 0; i < w->n; i++) {
+        uint8_t lower = (uint8_t)p[i] | CASE_BIT;
+        bool is_letter = (lower >= 'a' && lower <= 'z') || (i > 0 && p[i - 1] == '\xc3');
+        if (p[i] != w->text[i] && !(is_letter && (p[i] ^ w->text[i]) == CASE_BIT))
+            return false;
+    }
+    return true;
+}
+
 /* The needle at one of the 16 positions from p on, or NULL. Its first and last byte are compared at
  * all positions at once. */
 static inline const char *find_in_block(const char *p, const struct needle *w)
@@ -82,7 +94,7 @@ static inline const char *find_in_block(const char *p, const struct needle *w)
         uint64_t bits = le64toh(halves[half]) & UINT64_C(0x0101010101010101);
         for (; bits != 0; bits &= bits - 1) {
             const char *at = p + half * sizeof(bits) + __builtin_ctzll(bits) / CHAR_BIT;
-            if (strncasecmp(at, w->text, w->n) == 0)
+            if (is_match(at, w))
                 return at;
         }
     }
@@ -96,7 +108,7 @@ static const char *find(const char *p, const char *end, const struct needle *w)
         if ((at = find_in_block(p, w)) != NULL)
             return at;
     for (; (size_t)(end - p) >= w->n; p++)
-        if (((p[0] ^ w->text[0]) & ~CASE_BIT) == 0 && strncasecmp(p, w->text, w->n) == 0)
+        if (((p[0] ^ w->text[0]) & ~CASE_BIT) == 0 && is_match(p, w))
             return p;
     return NULL;
 }

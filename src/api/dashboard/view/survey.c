@@ -4,6 +4,8 @@
  */
 #include "view.h"
 
+#include "hearsay/self_report.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -63,18 +65,30 @@ enum hs_view_state hs_view_state(const struct hs_topo_node *n, const struct hs_h
     return n->is_unstable ? HS_VIEW_UNSTABLE : HS_VIEW_SUSPECTED;
 }
 
+static uint8_t words_of_report(const struct survey *s, const struct hs_topo_node *n)
+{
+    struct hs_self_report report = hs_self_report_of(n);
+    uint8_t words = words_in(s, report.problems) | words_in(s, n->is_drained ? "drained" : "");
+    for (uint32_t i = 0; s->topo->is_fleet && i < s->words_n; i++) /* part of it could be a port */
+        if (strchr(s->words[i]->text, '.') != NULL &&
+            strncmp(report.release, s->words[i]->text, s->words[i]->n) == 0)
+            words |= (uint8_t)view_bit(i);
+    return words;
+}
+
 static uint8_t words_of_member(const struct survey *s, uint32_t node)
 {
     const struct hs_topo_node *n = &s->topo->nodes[node];
     const char *ip = hs_catalog_address(s->topo, node);
     uint8_t words = words_in(s, n->nodename) | words_in(s, n->hostname) | words_in(s, ip) |
-                    words_in(s, n->zone) | words_in(s, n->tags);
+                    words_in(s, n->zone) | words_in(s, n->tags) | words_of_report(s, n);
     for (uint32_t i = 0; i < s->words_n; i++) {
         const char *word = s->words[i]->text;
         size_t word_n = s->words[i]->n;
-        char address[HS_IP_LEN + sizeof(":65535")] = "";
-        if (memchr(word, ':', word_n) != NULL)
-            snprintf(address, sizeof(address), "%s:%u", ip, n->port != 0 ? n->port : n->tls_port);
+        char address[HS_IP_LEN + sizeof(":65535@65535")] = "";
+        uint16_t port = n->port != 0 ? n->port : n->tls_port, sought;
+        if (strpbrk(word, ":@") != NULL || (hs_port_parse(word, word_n, &sought) && sought == port))
+            snprintf(address, sizeof(address), "%s:%u@%u", ip, port, n->cport);
         if ((word_n >= ID_PREFIX_MIN && word_n <= HS_ID_LEN &&
              strncasecmp(n->id.hex, word, word_n) == 0) ||
             search_finds(s->words[i], address, strlen(address)))

@@ -40,15 +40,18 @@ static void put_services(struct hs_buffer *out, const struct survey *s)
 
 static void put_totals(struct hs_buffer *out, const struct survey *s)
 {
-    uint32_t services_n, instances_n = 0;
+    uint32_t services_n, instances_n = 0, failing_n = 0;
     const struct hs_catalog_service *const *all = hs_catalog_select(s->topo, NULL, &services_n);
     for (uint32_t i = 0; i < services_n; i++)
         instances_n += all[i]->instances.n;
+    for (uint32_t i = 0; i < s->services_n; i++)
+        failing_n += s->services[i].by_state[HS_INSTANCE_FAILING];
     hs_json_open(out, "totals", '{');
     for (enum hs_view_state state = 0; state < HS_VIEW_STATES; state++)
         hs_json_int(out, hs_view_state_name(state), s->by_state[state]);
     hs_json_int(out, "services", services_n);
     hs_json_int(out, "instances", instances_n);
+    hs_json_int(out, "failing", failing_n);
     hs_json_close(out, '}');
 }
 

@@ -2,7 +2,7 @@
 /* The commands that a node's panel offers. A command holds nothing that a peer could have chosen
  * freely, and its description says where it works. */
 /* global isFleet, isUnreplicated, nameOf, source */
-/* exported commandsFor */
+/* exported commandsFor, withAccess */
 
 const PLAIN_ID = /^[0-9a-f]{40}$/, PLAIN_ADDRESS = /^([0-9a-fA-F.:]+):(\d+)@\d+$/, PLAIN_OPTIONS = /^[\w ./:-]+$/;
 
@@ -13,6 +13,12 @@ function ownCommand(what, view, words) {
   const {options, password} = source.access || {};
   return options && PLAIN_OPTIONS.test(options) &&
     [`${what}${onHostOf(view.self)}${password ? ', with the password in REDISCLI_AUTH' : ''}`, `hearsayctl ${options} ${words}`];
+}
+
+/* Completes the commands in a remedy. Only `status` is meant for another host. */
+function withAccess(remedy) {
+  const {options} = source.access || {};
+  return options && PLAIN_OPTIONS.test(options) ? remedy.replace(/'hearsayctl (?!status|-)/g, `'hearsayctl ${options} `) : remedy;
 }
 
 /* For another node. If this node is in protected mode, the members of its cluster probably are too,

@@ -31,8 +31,11 @@ function inherit(heirs, e) {
 
 const statesAfter = {
   '+pfail': 'suspected', '+fail': 'failed', '+guard-dead': 'failed', '+guard-revoked': 'failed',
-  '-pfail': 'well', '-fail': 'well', '+guard-back': 'well',
+  '+node': 'well', '-pfail': 'well', '-fail': 'well', '+guard-back': 'well',
 };
+
+/* When the serving process started. A film has no such process. */
+const startOf = ({self, taken_ms: takenMs}) => self ? takenMs - self.uptime_ms : -Infinity;
 
 /* Records with an event the state that it changed from, where the event does not say. */
 function remember(event) {
@@ -43,7 +46,9 @@ function remember(event) {
   if (after && !(after === 'suspected' && before === 'failed'))
     states.set(event.node, after);
   // A member learns the cluster after its start. Those events are no recovery from an outage.
-  event.isStartup = !past.wasUp && !page.present?.monitor && !(page.present && isFleet(page.present));
+  event.isStartup = page.present && isFleet(page.present)
+    ? event.event === '+node' && event.at_ms < startOf(page.present) + STARTUP_MS
+    : !past.wasUp && !page.present?.monitor;
   past.wasUp ||= event.event === '+state' || event.event === '+lost';
   inherit(heirs, event);
   event.order = past.told++;
@@ -73,7 +78,7 @@ const undo = {
   '+node': (view, e) => view.nodes.delete(e.node),
   '-node': (view, e) => view.nodes.set(e.node, {
     id: e.node, name: e.name, hostname: '', address: e.address, role: e.role, master: e.master || null,
-    slots: +e.slots, flags: [e.role === 'replica' ? 'slave' : 'master'], state: 'well', epoch: 0}),
+    slots: +e.slots, flags: [e.role === 'replica' ? 'slave' : 'master'], state: e.before, epoch: 0}),
   '+left': (view, e) => undo['-node'](view, {...e, slots: 0}),
   '-left': (view, e) => view.nodes.delete(e.node),
   '+pfail': (view, e) => change(view, e.node, {state: e.before}),
@@ -121,7 +126,7 @@ function viewAt(present, atMs) {
   const later = past.events.slice(past.events.findLastIndex((e) => e.at_ms <= atMs) + 1);
   if (isPaged(present)) {
     for (const e of later.filter(({node}) => node && !view.nodes.has(node)))
-      undo['-node'](view, {address: '', ...e, slots: 0});
+      undo['-node'](view, {address: '', ...e, slots: 0, before: 'well'});
     for (const [id, node] of view.nodes)
       view.nodes.set(id, {...node, status: undefined});
   }
@@ -130,6 +135,7 @@ function viewAt(present, atMs) {
   view.slots = runsOf(view.owners);
   view.taken_ms = atMs;
   view.past = true;
+  view.isUncertain = atMs < startOf(present) || later.some(({event}) => event === '+lost' && !isPaged(present));
   return view;
 }
 

@@ -27,21 +27,29 @@ function instanceElements({id, shown = [], instances = 0, unused, status}) {
     `${count(more)}\u00a0more${status === 'ok' && hidden > 0 ? `, ${count(hidden)} not passing` : ''}`)];
 }
 
+/* The release is worth its room only while the releases differ. */
+function noteElements({status, drained, problems = [], release}) {
+  const isMixed = page.present.health?.problems.some(({code}) => code === 'releases-differ');
+  return [...drained === undefined ? [] : ['drained'], ...status === 'ok' ? problems : [], ...isMixed && release ? [release] : []]
+    .map((note) => el('p', {class: 'note'}, note));
+}
+
 function memberRow(node) {
   const status = node.status === 'ok' && isStale() ? 'unknown'
     : node.status === 'ok' && node.restarting ? 'restarting' : node.status || node.state;
   return el('tr', {class: node.id === page.state.node ? 'chosen' : null},
-    el('th', {scope: 'row'}, link(node.id, nameOf(node))), el('td', {}, badge(MEMBER_TONES[status] || 'plain', status)),
+    el('th', {scope: 'row'}, link(node.id, nameOf(node))), el('td', {}, badge(MEMBER_TONES[status] || 'plain', status), noteElements(node)),
     el('td', {}, clientAddress(node.address)), el('td', {class: 'soft zone'}, node.zone),
     el('td', {}, instanceElements(node)), el('td', {}, tagElements(node)));
 }
 
 /* The events tell only which members were down. */
 function drawPastMembers(view) {
-  const down = [...view.nodes.values()].filter(({state}) => state !== 'well'), {failed, suspected, unstable} = view.totals;
+  const down = [...view.nodes.values()].filter(({state}) => state !== 'well' && !view.isUncertain), {failed, suspected, unstable} = view.totals;
   const isPartial = hasGap(view.taken_ms, Infinity) || failed + suspected + unstable > PAGE_ROWS;
-  show(byId('member-count'), `${many(down.length, 'member')} ${down.length === 1 ? 'was' : 'were'} down.`,
-    isPartial && ' The list may be incomplete, because this page has not read every event.');
+  show(byId('member-count'), ...view.isUncertain ? ['This member has no record from before its last start.']
+    : [`${many(down.length, 'member')} ${down.length === 1 ? 'was' : 'were'} down.`,
+      isPartial && ' The list may be incomplete, because this page has not read every event.']);
   byId('pager').hidden = true;
   show(byId('member-head'), ...headings(MEMBER_COLUMNS.slice(0, 4).map(([heading]) => [heading])));
   return down.slice(0, PAGE_ROWS).map(({id, name, hostname, address, zone, state}) => ({id, name, hostname, address, zone, state}));

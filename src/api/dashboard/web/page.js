@@ -3,7 +3,7 @@
  * can be sent to somebody, and "back" goes back. */
 
 const asOpened = {node: null, at: null, show: 'main', group: '', service: '', tag: '', reason: '', q: '', sort: 'state', from: 0, services_from: 0};
-const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false, drawnAt: 0, timer: 0};
+const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false, drawnAt: 0, timer: 0, opensPanel: false};
 const DRAW_GAP_MS = 250; // between two drawings that the user did not cause
 const SORTS = /^-?(state|name|address|zone|services|tags|id)$/;
 
@@ -81,6 +81,7 @@ function drawAll() {
   const view = state.at === null ? present : viewAt(present, state.at);
   const main = view.instances && !view.past ? 'instances' : isPaged(view) ? 'members' : 'shards';
   const heirs = heirsAt(state.at), shards = main === 'shards' ? shardsOf(view, heirs) : [];
+  const focused = document.activeElement.closest('tbody a.who')?.dataset.node;
   page.drawnAt = performance.now();
   const node = view.nodes.get(state.node), hasZones = [...view.nodes.values()].some(({zone}) => zone);
   const group = state.group || (hasZones ? 'zone' : 'none');
@@ -101,6 +102,7 @@ function drawAll() {
   drawPanel(view, shards, node);
   drawStory(node, shards, atMs, page.entries);
   offerTags(view, group);
+  keepFocus(focused);
   byId('group').value = group;
   byId('group').options[0].disabled = !hasZones;
   byId('show').value = state.show;
@@ -111,7 +113,31 @@ function drawAll() {
     tiles.get(shard.id).element.classList.add('chosen');
 }
 
+const rowLinkOf = (id) => document.querySelector(`section:not([hidden]) tbody a.who[data-node="${CSS.escape(id)}"]`);
+
+/* Rows are reused when they reorder, so the focus must follow its member. */
+function keepFocus(member) {
+  if (page.opensPanel && !byId('panel').hidden) {
+    page.opensPanel = false;
+    byId('panel').focus({preventScroll: true});
+    if (byId('panel').getBoundingClientRect().top < 0) // the panel may be far above the row
+      byId('panel').scrollIntoView();
+  } else if (member && document.activeElement.dataset.node !== member) {
+    rowLinkOf(member)?.focus({preventScroll: true});
+  }
+}
+
+const isNarrow = () => matchMedia('(max-width: 900px)').matches;
+
+/* In a large fleet, cards come and go all the time. Beside the table, they do not move its rows. */
+function placeCards(main) {
+  const next = byId(main === 'members' && !isNarrow() ? 'events' : 'shards');
+  if (next.previousElementSibling !== byId('trouble'))
+    next.before(byId('trouble'));
+}
+
 function chooseLayout(main, view) {
+  placeCards(main);
   for (const id of ['instances', 'members', 'shards'])
     byId(id).hidden = id !== main;
   byId('find').hidden = main !== 'shards';
@@ -153,10 +179,14 @@ function openPanel(node) {
 
 /* Back to where it was opened from. */
 function closePanel() {
-  const tile = byId('grid').querySelector('.chosen');
+  const tile = byId('grid').querySelector('.chosen'), row = rowLinkOf(page.state.node);
   go({node: null});
-  if (tile && byId('panel').contains(document.activeElement))
+  if (!byId('panel').contains(document.activeElement))
+    return;
+  if (tile)
     focusTile(tile);
+  else
+    row?.focus();
 }
 
 function onKey(event) {
@@ -175,13 +205,12 @@ function onKey(event) {
 
 function onClick(event) {
   const button = event.target.closest('button');
-  if (event.target.closest('tbody a.who'))
-    afterDrawing(() => afterDrawing(() => byId('panel').focus())); // the panel may be far above the row
+  page.opensPanel = Boolean(event.target.closest('tbody a.who'));
   if (!button)
     return;
   if (button.classList.contains('tile')) {
-    const isByKey = event.detail === 0, isOverlay = matchMedia('(max-width: 900px)').matches;
-    if (isByKey || isOverlay)
+    const isByKey = event.detail === 0;
+    if (isByKey || isNarrow())
       openPanel(button.dataset.node);
     else
       go({node: button.dataset.node});
@@ -196,7 +225,7 @@ function start() {
   listenToGrid(byId('grid'));
   listenToFind(byId('find'), byId('query'), byId('found'));
   listenToTime();
-  byId('filter').addEventListener('input', ({target}) => go({q: target.value, from: 0, services_from: 0}, true));
+  byId('filter').addEventListener('input', ({target}) => go({q: target.value, from: 0, services_from: 0}, page.state.q !== ''));
   byId('group').addEventListener('change', (event) => go({group: event.target.value}));
   byId('show').addEventListener('change', (event) => go({show: event.target.value}));
   document.querySelector('.skip').addEventListener('click', (event) => {
@@ -209,6 +238,7 @@ function start() {
   });
   document.addEventListener('keydown', onKey);
   document.addEventListener('click', onClick);
+  addEventListener('resize', draw);
   addEventListener('popstate', readAddress);
   addEventListener('hashchange', readAddress);
   const film = byId('film');

@@ -1,6 +1,6 @@
 'use strict';
 /* The problems of the node's health report as cards, and the list of guards and agents. */
-/* global byId, clientAddress, count, el, link, many, several, show */
+/* global byId, clientAddress, count, el, link, many, several, show, withAccess */
 /* exported capital, drawCards, drawPeers, evidenceAbout, isTolerated, peerName */
 
 const ALIKE_MAX = 2, NAMED_MAX = 3; // more problems of one code share a card
@@ -31,7 +31,7 @@ function singleCard(problem, view, heirs) {
   const heading = node ? [subjectOf(view, node), ` ${title}`] : [title];
   if (code === 'node-down' && heirs.has(node))
     heading.push(' and was replaced');
-  return card(CARD_TONES[severity], heading, [asSentence(evidence), asSentence(remedy)]);
+  return card(CARD_TONES[severity], heading, [asSentence(evidence), asSentence(withAccess(remedy))]);
 }
 
 function foldedCard(problems, view) {
@@ -39,7 +39,7 @@ function foldedCard(problems, view) {
   const others = problems.slice(1, NAMED_MAX).map((problem) => problem.node).filter((id) => view.nodes.has(id));
   return card(CARD_TONES[severity], node ? [subjectOf(view, node), 
     title === problems[0].title ? ` ${title}, like ${count(all - 1)} more` : ` ${title}, and ${count(all - 1)} more members are not ok`] : [`${title} (${count(all)})`],
-    [asSentence(evidence), asSentence(remedy), ...others.length ? ['Also ', ...several(others, all - 1), '.'] : []]);
+    [asSentence(evidence), asSentence(withAccess(remedy)), ...others.length ? ['Also ', ...several(others, all - 1), '.'] : []]);
 }
 
 /* The report is about the present, so a view of the past has no cards. */
@@ -54,13 +54,13 @@ function drawCards(view, heirs) {
   show(byId('cards'), ...cards);
   byId('advice').hidden = advice.length === 0;
   byId('advice-title').textContent = many(advice.length, 'recommendation');
-  show(byId('advice-list'), ...advice.map(({evidence, remedy}) => el('li', {}, asSentence(evidence), asSentence(remedy))));
+  show(byId('advice-list'), ...advice.map(({evidence, remedy}) => el('li', {}, asSentence(evidence), asSentence(withAccess(remedy)))));
 }
 
 /* The report's sentences about one node. */
 function evidenceAbout(node, view) {
   return (view.health?.problems || []).filter((problem) => problem.node === node.id)
-    .map(({evidence, remedy}) => asSentence(evidence) + asSentence(remedy));
+    .map(({evidence, remedy}) => asSentence(evidence) + asSentence(withAccess(remedy)));
 }
 
 function drawPeers(view) {

@@ -126,7 +126,8 @@ function listen() {
 
 function lost(error) {
   source.lostAt ||= Date.now();
-  tell(`No connection to this node since ${clock(source.lostAt)}: the data shown is from then. Retrying.`, error);
+  const dataMs = Date.now() - (performance.now() - source.freshAt);
+  tell(`No connection to this node since ${clock(dataMs)}: the data shown is from then. Retrying.`, error);
   draw();
 }
 

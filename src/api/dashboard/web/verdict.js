@@ -23,6 +23,8 @@ function recollection(view) {
   const down = [...view.nodes.values()].filter((node) => node.state !== 'well');
   const slots = down.reduce((sum, node) => sum + node.slots, 0);
   const noun = isFleet(view) ? 'member' : 'node';
+  if (view.isUncertain)
+    return ['unknown', `This page cannot know which ${noun}s were down`];
   return ['unknown', down.length === 0 ? `No ${noun} was known to be down`
     : `${many(down.length, noun)}${slots ? ` with ${many(slots, 'slot')}` : ''} ${down.length === 1 ? 'was' : 'were'} down`];
 }
@@ -48,6 +50,8 @@ function verdictOf(view) {
     return [tone, troubleOfMembers(view.totals)];
   if (verdict === 'healthy' && (toleratesLosses(view) || summary.includes('restarting')))
     return [tone, capital(summary)];
+  if (verdict === 'healthy' && scope === 'membership' && view.totals?.failing > 0)
+    return ['warn', `All members are up, but ${many(view.totals.failing, 'instance is', 'instances are')} failing`];
   if (scope !== 'slots')
     return [tone, verdict !== 'healthy' ? capital(summary) : scope === 'host' ? 'This agent works' : 'All members are up'];
   if (verdict === 'down')
@@ -83,7 +87,7 @@ function drawVerdict(view, shards) {
     ...hasShards(view) && !isPaged(view) ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
-    ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
+    ...isStale() || view.isUncertain ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
     ...unstable && !isStale() ? [[count(unstable), 'unstable', 'warn']] : [],
   ].map(([n, word, mark]) => el('li', {class: toleratesLosses(view) ? null : mark || null}, el('b', {}, n), ` ${word}`)),
   self && el('li', {class: 'self'}, ...name ? [el('b', {id: 'cluster-name'}, name), ', '] : [], ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
