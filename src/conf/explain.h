@@ -35,6 +35,9 @@ static inline double conf_publishers(const struct hs_conf_workload *w)
 void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
 double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
 double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
+/* Per second, between the zones, without broadcasts. */
+double conf_fleet_crossing_bytes(const struct hs_conf *c, uint32_t nodes,
+                                 const struct hs_conf_workload *w);
 
 /* explain_broadcast.c */
 void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,

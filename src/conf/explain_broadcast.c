@@ -110,7 +110,7 @@ static double crossing_announcements(const struct broadcast *b, double link_byte
            (b->nodes * link_bytes + at_most(b->rate, STEADY_STANDBY_RATE) * MINOR_BYTES);
 }
 
-static void print_bandwidth(const struct broadcast *b)
+static void print_bandwidth(const struct broadcast *b, double other_crossing)
 {
     double links = links_of(b), stream = b->rate * message_bytes(b);
     double full =
@@ -134,8 +134,10 @@ static void print_bandwidth(const struct broadcast *b)
     printf("  the publisher sends          about %.0f bytes per second", published);
     conf_print_rate(published);
     if (b->zones > 1) {
-        printf("  between all zones            about %.0f bytes per second\n", crossing);
-        conf_print_volume(crossing);
+        printf("  between all zones            about %.0f bytes per second%s\n",
+               crossing + other_crossing,
+               other_crossing > 0 ? ", with heartbeats and changes" : "");
+        conf_print_volume(crossing + other_crossing);
     }
 }
 
@@ -185,7 +187,7 @@ void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
     print_paths(&b);
     printf("  the busiest relay uses       about %.2f %% of a core\n",
            100 * conf_relay_cores(c, w));
-    print_bandwidth(&b);
+    print_bandwidth(&b, b.is_fleet && b.zones > 1 ? conf_fleet_crossing_bytes(c, nodes, w) : 0);
     if (b.publishers > 1)
         printf("\nEach of the %.0f publishers sends %.6g messages per second.\n", b.publishers,
                b.rate);

@@ -102,15 +102,14 @@ static double change_crossing_bytes(uint32_t nodes, const struct hs_conf_workloa
     return copies * record_bytes(w);
 }
 
-static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, double heartbeats)
+static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, double heartbeats,
+                          double crossing)
 {
     double zones = at_most(w->zones, nodes), heartbeat_bytes = heartbeats * HS_MESH_HDR_LEN;
     double change_bytes = w->churn * record_bytes(w);
     double links = at_most(nodes - 1.0, RING_LINKS + (zones > 1 ? ZONE_LINKS : 0));
     /* A change goes to every neighbour in the zone that has not sent it. */
     double copies = zones > 1 ? at_most(links, ZONE_LINKS + RING_LINKS / zones) - 1 : links - 1;
-    double crossing = nodes * crossing_part(nodes, w) * heartbeat_bytes +
-                      w->churn * change_crossing_bytes(nodes, w);
 
     printf("  bytes sent per second        about %.0f, and as many received",
            heartbeat_bytes + copies * change_bytes);
@@ -157,6 +156,13 @@ double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload 
     return conf_fleet_cores(c, w, heartbeats_per_s(c)) + conf_relay_cores(c, w);
 }
 
+double conf_fleet_crossing_bytes(const struct hs_conf *c, uint32_t nodes,
+                                 const struct hs_conf_workload *w)
+{
+    return nodes * crossing_part(nodes, w) * heartbeats_per_s(c) * HS_MESH_HDR_LEN +
+           w->churn * change_crossing_bytes(nodes, w);
+}
+
 void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
 {
     double heartbeats = heartbeats_per_s(c), lost_ms = beat_ms(c) + c->node_timeout_ms;
@@ -169,7 +175,7 @@ void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs
                100 * conf_member_cores(c, w));
     printf("  memory                       about %.1f MiB in use\n",
            conf_fleet_bytes(c, nodes, w) / (1 << 20));
-    print_traffic(nodes, w, heartbeats);
+    print_traffic(nodes, w, heartbeats, conf_fleet_crossing_bytes(c, nodes, w));
     printf("  a crash is FAIL after        about %.1f s\n",
            (c->restart_timeout_ms != 0 ? c->restart_timeout_ms : lost_ms) / 1000.0);
     printf("  a silent node is ok for      about %.1f s, and stays in the answers that long\n",

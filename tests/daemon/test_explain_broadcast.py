@@ -56,8 +56,8 @@ class Broadcast(lib.Case):
                 run = self.simulate(100, 3, start.format(period_ms, publishers - 1))
                 texts = explain(*fleet, "--broadcast-linger", 0, "--publishers", publishers,
                                 "--rate", publishers * 1000 / period_ms)
-                predicted = float(re.search(r"between all zones +about (\d+)", texts)[1])
-                ratio = predicted * SECONDS / (run["zone_bytes"] - idle["zone_bytes"])
+                rest, total = map(float, re.findall(r"between (?:all )?zones +about (\d+)", texts))
+                ratio = (total - rest) * SECONDS / (run["zone_bytes"] - idle["zone_bytes"])
                 self.assertLess(max(ratio, 1 / ratio), 1.5, ratio)
 
     def test_the_busiest_relay_is_within_a_quarter_of_the_load_tools(self):
