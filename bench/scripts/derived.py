@@ -13,24 +13,26 @@ COMPETITOR = re.compile(r"[A-Z]\w+ \d+(\.\d+)+")  # the head of a column: a name
 
 
 class Row(typing.NamedTuple):
-    """A row of the README's table, and its source. A lower figure is better."""
+    """A row of the README's table, and its source."""
     load: str
     table: str
     title: str  # ends with the unit
     case: str = ""
+    is_rate: bool = False  # a higher figure is better, and the title has no unit
 
 
 ROWS = (
-    Row("Peak memory: heartbeats, 5,000 emulated Redis peers",
-        "servers", "peak memory, MB", "Normal heartbeat rate, 5,000 peers"),
+    Row("Detecting a lost host: 100 encrypted nodes", "serf", "A lost host is detected, s"),
+    Row("A deregistration reaches another node: 5 nodes", "consul",
+        "From a deregistration to another member's blocking query, median of 15, ms"),
+    Row("Heartbeats per second and core: 1,000 emulated Redis peers",
+        "servers", "PINGs per second", "PING flood, 1,000 peers", is_rate=True),
+    Row("Deliveries per second and core: flood, 100 B, 9,000 subscribers",
+        "subscribers", "Deliveries per second, 9,000 subscribers", is_rate=True),
     Row("CPU per broadcast and node: flood, 1,000 B, 30 encrypted nodes",
         "nats", "CPU per message and node, µs"),
     Row("CPU per broadcast and node: 20 per second, 100 B, 30 encrypted nodes",
-        "hop", "CPU per message and node, µs"),
-    Row("Detecting a lost host: default timeouts, 100 encrypted nodes",
-        "serf", "A lost host is detected, s"),
-    Row("A deregistration reaches another node: 5 nodes", "consul",
-        "From a deregistration to another member's blocking query, median of 15, ms"))
+        "hop", "CPU per message and node, µs"))
 
 
 def origin(field: str) -> str:
@@ -55,11 +57,12 @@ def cells(row: Row) -> list[str]:
     others = [head for head in found if COMPETITOR.fullmatch(head) and found[head][:1].isdigit()]
     if ours is None or not others:
         raise Failure(f"the table '{row.table}' lacks hearsay, or a competitor with its version")
-    best = min(others, key=lambda head: value(found[head]))
+    sign = -1 if row.is_rate else 1
+    best = min(others, key=lambda head: sign * value(found[head]))
 
     def figure(median: str, rival: str) -> str:
-        text = f"{median} {row.title.rpartition(', ')[2]}"
-        return f"**{text}**" if value(median) < value(rival) else text
+        text = median if row.is_rate else f"{median} {row.title.rpartition(', ')[2]}"
+        return f"**{text}**" if sign * value(median) < sign * value(rival) else text
 
     return [row.load, figure(ours, found[best]), f"{best}: {figure(found[best], ours)}",
             f"`{row.table}`"]
@@ -71,28 +74,19 @@ def comparison() -> str:
 
 
 def results() -> str:
-    """The three results of the README's first screen."""
-    def beside(found: dict[str, str], server: str, best: typing.Callable[..., str]) -> str:
-        head = best((head for head in found if head.startswith(server)),
-                    key=lambda head: value(found[head]))
-        return f"{head}: {found[head]}"
+    """The README's results that have no competitor."""
+    def redis(title: str) -> str:
+        found = published.medians("guards", title)
+        return next(found[head] for head in found if head.startswith("Redis"))
 
-    def thousand(title: str) -> str:
-        return published.medians("thousand", title)["1,000 members"]
-
-    pings = published.medians("servers", "PINGs per second", "PING flood, 1,000 peers")
-    sent = published.medians("subscribers", "Deliveries per second, 9,000 subscribers")
-    return "\n".join(textwrap.fill(text, 110, subsequent_indent="  ") for text in (
-        f"- **{pings['hearsayd']} heartbeats per second** ({beside(pings, 'Redis', max)}). "
-        "One core answers a `PING` flood of 1,000 emulated Redis peers, unencrypted.",
-        f"- **{sent['hearsayd']} deliveries per second** ({beside(sent, 'Valkey', max)}). "
-        "One core sends a flood of 100-byte messages to 9,000 subscribers, unencrypted.",
-        "- **1,000 real nodes confirm a broadcast in "
-        f"{thousand('All members have confirmed a broadcast, median of 12, s')} s,** encrypted, "
-        f"with {thousand('Private memory per member, MiB')} MiB of private memory each. "
-        "All survivors detect 20 lost hosts within "
-        f"{thousand('Every survivor has marked the lost hosts (20) FAIL, s')} s. The nodes "
-        "share both cores, with a node timeout of 5 s and a gossip interval of 1 s."))
+    confirmed = published.medians("thousand",
+                                  "All members have confirmed a broadcast, median of 12, s")
+    return textwrap.fill(
+        f"1,000 encrypted members confirm a broadcast in {confirmed['1,000 members']} s, with a "
+        "node timeout of 5 s and a gossip interval of 1 s (`thousand`). Guards replace a crashed "
+        f"Redis master without persistence in {redis('Three guards, median of ten, s')} s "
+        f"instead of {redis('Without guards, s')} s (`guards`). A master with persistence first "
+        "gets 8 s to restart.", 110)
 
 
 def rewrite() -> None:

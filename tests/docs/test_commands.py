@@ -16,8 +16,8 @@ python3 -c 'import http.client as h; c = h.HTTPConnection("127.0.0.1:9379"); c.r
 assert c.getresponse().status == 200'
 grep -q Ready hearsayd.log
 """
-# The README's command that joins Redis runs in the foreground, and needs a cluster.
-JOIN_REDIS = "build/hearsayd --port 7390"
+# The trial that joins Redis runs in the foreground, and needs a cluster.
+JOIN_REDIS = "hearsayd --port 7390"
 AMONG_REDIS = """```sh
 for port in 7000 7001 7002; do
   mkdir $port
@@ -36,7 +36,6 @@ kill $(jobs -p)
 NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
     "hearsayctl -p 7380 events +node": "it never ends; tests/ctl/test_handlers.py runs handlers",
-    JOIN_REDIS: "it has its own test",
 }
 
 # The guide to large clusters, at a size that one machine runs in seconds.
@@ -77,13 +76,18 @@ class Pages(PageCase):
         text = (ROOT / "README.md").read_text()
         output = self.check(text.replace("sleep 10", FLEET_WORKS).replace(*SMALLER_FLOOD))
         self.assertRegex(output, r"rate/s +\d")
-        self.assertIn("all 16384 slots are served", output)
+        self.assertIn("message\nnews\nhello", output)
         for line in blocks_of(section(text, "Tune"))[0].shown:
             self.assertIn(line.removesuffix("..."), output)
 
-    def test_the_readme_joins_real_redis_servers(self):
-        command = re.search(rf"^{JOIN_REDIS}.*", (ROOT / "README.md").read_text(), re.M)[0]
-        self.check(AMONG_REDIS.replace("JOIN", command))
+    def test_the_trial_joins_real_redis_servers(self):
+        command = re.search(rf"{JOIN_REDIS}.*", section(guide("join"), "Try it"))[0]
+        self.check(ON_PATH + AMONG_REDIS.replace("JOIN", command))
+
+    def test_the_trial_without_redis_serves_all_slots(self):
+        commands = re.findall("`(tools/dev .*?)`", section(guide("join"), "Try it"))
+        output = self.check("```sh\n" + "\n".join(commands) + "\n```\n")
+        self.assertIn("all 16384 slots are served", output)
 
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())
@@ -158,7 +162,7 @@ class Pages(PageCase):
             "openssl verify -CAfile ca.crt -purpose sslclient node.crt\n", [])])
 
     def test_every_block_listed_as_not_run_exists(self):
-        blocks = blocks_of((ROOT / "README.md").read_text())
+        blocks = blocks_of((ROOT / "README.md").read_text() + guide("fleets"))
         for start in NOT_RUN:
             self.assertEqual(sum(b.commands.startswith(start) for b in blocks), 1, start)
 
