@@ -82,6 +82,8 @@ class Peers(FleetCase):
                          list(messages))
 
     def assert_confirms_an_ask(self, old):
+        """A new fleet gets its list after 5 s, which would use up the ask's timeout."""
+        self.wait(lambda: fields(old.call("HEARSAY", "STATUS", "MYSELF"))["has-list"])
         result = fields(old.call("HEARSAY", "ASK", "news", "x"))
         self.assertEqual((result["confirmed"], result["missing"]), (2, []))
 
