@@ -6,6 +6,8 @@
 #ifndef HEARSAY_DAEMON_INT_H
 #define HEARSAY_DAEMON_INT_H
 
+#include "status/reviews.h"
+
 #include "hearsay/commands.h"
 #include "hearsay/conf.h"
 #include "hearsay/cpu_limit.h"
@@ -74,23 +76,6 @@ enum daemon_stop { DAEMON_ENDS, DAEMON_TERMINATES /* SIGTERM */, DAEMON_RESTARTS
 #define DAEMON_RINGS_ADVICE \
     "; if its rings exceed the locked memory limit, raise 'ulimit -l' or LimitMEMLOCK, or use " \
     "fewer 'reactors'"
-
-/* The threads' busy times at the last review (saturation.c). */
-struct daemon_loads {
-    int64_t read_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
-};
-
-struct self_report {
-    struct hs_health_announced announced;
-    char texts[2][HS_SELF_REPORT_SIZE]; /* lent to the owner thread */
-    uint32_t orders_n;
-};
-
-struct knock {
-    bool is_open;
-    int fd;
-    int64_t due_ms;
-};
 
 struct daemon {
     struct hs_server server; /* first: the part that plug-ins see */
@@ -239,12 +224,6 @@ void daemon_tell_address(void *unused);
 void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
 bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 
-/* self_report.c. The first completes d->boot. */
-void daemon_self_report_begin(struct daemon *d);
-void daemon_self_report_review(struct daemon *d);
-/* knock.c. Call about once per second. */
-void daemon_knock_review(struct daemon *d);
-
 /* edits.c. Applies the edited live directives and users, and notes the outcome. */
 void daemon_apply_edits(struct daemon *d, const struct hs_conf *written,
                         const struct hs_conf_result *loaded, struct hs_status_reload *outcome);
@@ -336,12 +315,6 @@ bool daemon_is_wildcard(const char *ip);
 const char *daemon_source_address(const struct daemon *d);
 /* For a node without `join` that needs other nodes. */
 void daemon_join_warn(const struct daemon *d);
-
-/* saturation.c */
-void daemon_saturation_review(struct daemon *d);
-
-/* throttling.c. Returns the time of the next review. */
-int64_t daemon_throttling_review(struct daemon *d);
 
 /* signals.c */
 void daemon_signals_init(void);

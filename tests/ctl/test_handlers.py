@@ -4,7 +4,6 @@
 import json
 import pathlib
 import signal
-import subprocess
 import tempfile
 
 import lib
@@ -20,10 +19,8 @@ class Handlers(FleetCase):
     def handle(self, node, *patterns):
         """Returns the file that the handler fills, once the handler gets events."""
         path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "events")
-        process = subprocess.Popen([CTL, "-p", str(node.port), "events", "+tags", *patterns, "--",
-                                    "sh", "-c", SCRIPT, path])
-        self.addCleanup(process.wait)
-        self.addCleanup(process.terminate)
+        self.spawn(CTL, "-p", node.port, "events", "+tags", *patterns, "--",
+                   "sh", "-c", SCRIPT, path)
         values = iter(range(10**6))
         self.wait(lambda: node.call("HEARSAY", "TAG", "SET", "n", next(values)) and path.exists())
         return path

@@ -100,7 +100,8 @@ class FleetPage(PageTest):
         self.seed.process.send_signal(signal.SIGSTOP)
         self.addCleanup(self.seed.process.send_signal, signal.SIGCONT)
         self.page.until("byId('notice').textContent.startsWith('No connection')")
-        near = self.page.run("[-3, -2, -1, 0, 1].map((s) => clock(page.present.taken_ms + s * 1e3))")
+        near = self.page.run(
+            "[-3, -2, -1, 0, 1].map((s) => clock(page.present.taken_ms + s * 1e3))")
         self.assertRegex(self.page.run("byId('notice').textContent"), "|".join(near))
 
 

@@ -1,0 +1,41 @@
+/* reviews.h - what the main thread looks at regularly, while it waits for a signal. */
+#ifndef HEARSAY_DAEMON_REVIEWS_H
+#define HEARSAY_DAEMON_REVIEWS_H
+
+#include "hearsay/conf.h"
+#include "hearsay/health.h"
+#include "hearsay/reactor.h"
+#include "hearsay/self_report.h"
+
+struct daemon;
+
+/* The threads' busy times at the last review (saturation.c). */
+struct daemon_loads {
+    int64_t read_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
+};
+
+struct self_report {
+    struct hs_health_announced announced;
+    char texts[2][HS_SELF_REPORT_SIZE]; /* lent to the owner thread */
+    uint32_t orders_n;
+};
+
+struct knock {
+    bool is_open;
+    int fd;
+    int64_t due_ms;
+};
+
+/* self_report.c. The first completes d->boot. */
+void daemon_self_report_begin(struct daemon *d);
+void daemon_self_report_review(struct daemon *d);
+/* knock.c. Call about once per second. */
+void daemon_knock_review(struct daemon *d);
+
+/* saturation.c */
+void daemon_saturation_review(struct daemon *d);
+
+/* throttling.c. Returns the time of the next review. */
+int64_t daemon_throttling_review(struct daemon *d);
+
+#endif
