@@ -65,7 +65,7 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
 }
 
 /* An empty `ip` withdraws the proposal. */
-static void propose(struct hs_core *c, const char ip[HS_IP_LEN], enum hs_address_source source)
+static void propose(struct hs_core *c, const char *ip, enum hs_address_source source)
 {
     struct own_address *a = &c->fleet.address;
 
