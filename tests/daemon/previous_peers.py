@@ -16,7 +16,7 @@ import threading
 import lib
 from lib.consul_case import ConsulCase
 from lib.discovery_case import instances
-from lib.fleet_case import FleetCase, events, join, members
+from lib.fleet_case import FleetCase, events, join, members, my_id
 
 OLD = (os.environ["HS_OTHER_HEARSAYD"],)
 BUS_OFFSET, HEADER_LEN, MARKS = 10000, 2256, slice(2216, 2224)
@@ -146,6 +146,21 @@ class Peers(FleetCase):
         self.settle([old, new])
         self.assertNotIn("meet_sent", old.call("CLUSTER", "INFO"))
         self.assert_confirms_an_ask(old)
+
+    def test_a_members_report_about_itself_is_relayed_unharmed(self):
+        """HS_EXT_SELF_REPORT. The late member can get the dead member's record only from `old`."""
+        fleet = ("--fleet", "prod")
+        old = self.node(*fleet, program=OLD).start()
+        dead = self.node(*fleet, *join(old)).start()
+        self.settle([old, dead])
+        dead_id = my_id(dead)
+        dead.kill()
+        late = self.node(*fleet, *join(old)).start()
+        self.wait(lambda: len(late.call("HEARSAY", "MEMBERS")) == 3)
+        releases = {m["id"]: m["release"] for m in map(fields, late.call("HEARSAY", "MEMBERS"))}
+        self.assertEqual(releases[my_id(old)], "1.10.0 or older")
+        self.assertEqual(releases[dead_id], releases[my_id(late)])
+        self.assertNotEqual(releases[dead_id], releases[my_id(old)])
 
     def test_the_previous_unit_lets_a_restart_be_planned(self):
         """The handler for SIGUSR2."""
