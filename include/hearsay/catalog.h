@@ -79,8 +79,15 @@ struct hs_catalog_service {
     bool needs_reserve;                  /* it has a reserve, and hs_topo.doubts_reach is set */
     /* A hash of everything that is listed of its instances. Nodes that agree have equal digests. */
     uint64_t digest;
-    uint64_t version; /* the serial of the topology in which the digest last changed */
+    uint64_t definitions_digest; /* covers only their definitions, member IDs and addresses */
+    uint64_t version;            /* the serial of the topology in which the digest last changed */
     char name[];
+};
+
+/* Upper bounds for the checks of one member that do not pass. Maintenance, a drain and being out of
+ * service count as critical checks. */
+struct hs_alerts {
+    uint16_t warning_n, critical_n;
 };
 
 struct hs_catalog {
@@ -88,9 +95,15 @@ struct hs_catalog {
     uint64_t flips_n; /* how often reserve instances have begun or ceased to count as passing */
     struct hs_catalog_service **services; /* sorted by name */
     uint32_t services_n;
-    bool doubts_reach;         /* as in the topology */
-    struct hs_instances names; /* see hs_catalog_members() */
+    bool doubts_reach;           /* as in the topology */
+    struct hs_instances names;   /* see hs_catalog_members() */
+    uint64_t definitions_digest; /* the sum over all services */
+    struct hs_alerts *alerts;    /* for each node, if the catalog has names */
+    uint32_t alerts_max;
 };
+
+/* Continues a hash. For long texts, this is many times faster than hs_hash(). */
+uint64_t hs_catalog_hash(uint64_t hash, const char *p, size_t n);
 
 /* ---- reading. A topology without a catalog has no services. ---- */
 

@@ -29,6 +29,16 @@ static inline size_t hs_render_allowance(size_t largest)
     return bytes < HS_RENDER_BYTES_MAX ? bytes : HS_RENDER_BYTES_MAX;
 }
 
+/* Readers get a quarter of a core. Returns the mono µs from which their next work may begin, after
+ * work that began at `began` and took cpu_ns. An idle time saves up to credit_ms of CPU time, so
+ * only a lasting load has to wait. */
+static inline int64_t hs_render_resume_us(int64_t resume_us, hs_mono began, int64_t cpu_ns,
+                                          int64_t credit_ms)
+{
+    enum { SHARES = 4 };
+    return hs_max(resume_us, (began.ms - SHARES * credit_ms) * 1000) + SHARES * cpu_ns / 1000;
+}
+
 struct hs_renderer;
 struct hs_rendering;
 
@@ -40,6 +50,7 @@ struct hs_renderer_conf {
     void *ctx;
     int64_t wait_ms;    /* for memory, while none is returned. 0: two seconds */
     int64_t overdue_ms; /* see hs_renderer_is_overdue(). 0: ten seconds */
+    int64_t credit_ms;  /* see hs_render_resume_us(). 0: the thread never pauses */
 };
 
 struct hs_rendered {

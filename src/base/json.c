@@ -6,29 +6,56 @@ static void put_char(struct hs_buffer *out, char c)
     hs_buffer_put(out, &c, 1);
 }
 
+static bool is_comma_due(const struct hs_buffer *out)
+{
+    static const bool begins_value[256] = {
+        [':'] = true, ['{'] = true, ['['] = true, [','] = true, ['\n'] = true, [' '] = true};
+    return out->n > 0 && !begins_value[(uint8_t)out->p[out->n - 1]];
+}
+
 static void separate(struct hs_buffer *out)
 {
-    if (out->n == 0)
-        return;
-    char last = out->p[out->n - 1];
-    if (last != ':' && last != '{' && last != '[' && last != ',' && last != '\n' && last != ' ')
+    if (is_comma_due(out))
         put_char(out, ',');
 }
+
+/* Printable ASCII, except for " & < > and the backslash. One row has 32 codes. */
+static const char is_plain[256] = "................................"
+                                  "yy.yyy.yyyyyyyyyyyyyyyyyyyyy.y.y"
+                                  "yyyyyyyyyyyyyyyyyyyyyyyyyyyy.yyy"
+                                  "yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy.";
 
 /* The length of the leading ASCII text that needs no escape. */
 static size_t plain_len(const char *s, size_t n)
 {
-    static const bool is_special[128] = {
-        ['"'] = true, ['\\'] = true, ['<'] = true, ['>'] = true, ['&'] = true};
     size_t i = 0;
-    while (i < n && s[i] >= ' ' && s[i] <= '~' && !is_special[(uint8_t)s[i]])
+    while (i < n && is_plain[(uint8_t)s[i]] == 'y')
         i++;
     return i;
+}
+
+/* Writes a string that needs no escape and fits, or else returns false. */
+static bool put_plain(struct hs_buffer *out, const char *s, size_t n)
+{
+    if (out->failed || out->max - out->n <= n + strlen(",\"\""))
+        return false;
+    char *start = out->p + out->n, *to = start;
+    bool all_plain = true;
+    *to = ',';
+    to += is_comma_due(out);
+    *to++ = '"';
+    for (size_t i = 0; i < n; i++)
+        all_plain &= is_plain[(uint8_t)(*to++ = s[i])] == 'y';
+    *to++ = '"';
+    hs_buffer_advance(out, all_plain ? (size_t)(to - start) : 0);
+    return all_plain;
 }
 
 static void put_string(struct hs_buffer *out, const char *s, size_t n, bool in_html)
 {
     char escaped[HS_JSON_CHAR_MAX];
+    if (put_plain(out, s, n))
+        return;
     separate(out);
     put_char(out, '"');
     for (size_t i = 0, taken; i < n; i += taken)

@@ -47,6 +47,7 @@ struct hs_renderer {
     bool has_thread, stops;
     atomic_bool is_short;
     size_t bytes;
+    int64_t resume_us; /* mono */
     TAILQ_HEAD(, hs_rendering) queue, done, dropped;
 };
 
@@ -168,7 +169,12 @@ static void render_first(struct hs_renderer *r)
     TAILQ_REMOVE(&r->queue, x, link);
     atomic_store(&x->state, RUNNING);
     pthread_mutex_unlock(&r->lock);
+    hs_mono began = hs_clock().mono;
+    int64_t cpu_ns = hs_clock_cpu_ns();
     x->result = x->render(r->conf.ctx, x->args, &x->quota);
+    if (r->conf.credit_ms != 0)
+        r->resume_us =
+            hs_render_resume_us(r->resume_us, began, hs_clock_cpu_ns() - cpu_ns, r->conf.credit_ms);
     pthread_mutex_lock(&r->lock);
     x->result.is_at_limit = x->limit[0] != '\0';
     if (x->result.is_at_limit)
@@ -206,8 +212,11 @@ static void *run(void *renderer)
     while (!r->stops) {
         if (free_dropped(r))
             continue;
+        int64_t pause_ms = r->resume_us / 1000 - hs_clock().mono.ms;
         if (TAILQ_EMPTY(&r->queue))
             rest(r);
+        else if (pause_ms > 0)
+            await_news(r, pause_ms);
         else
             render_first(r);
     }

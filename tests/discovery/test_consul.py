@@ -195,7 +195,20 @@ class Blocking(ConsulCase):
             node.api.register(Name="web", Port=i)
             indexes.append(node.api.indexed(f"health/service/web?tag={i}")[0])
         self.assertEqual(indexes, sorted(set(indexes)))
-        self.assertEqual(node.api.indexed("catalog/service/WEB")[0], indexes[-1])
+        self.assertEqual(node.api.indexed("catalog/service/WEB")[0] >> 21, indexes[-1] >> 21)
+
+    def test_a_change_wakes_only_the_queries_whose_reply_changes(self):
+        node = self.agent(1)
+        self.ready(node)
+        paths = ["health/service/web?tag=a", "health/service/web?tag=b", "health/state/warning?"]
+        a, b, warning = (self.later(node.api.get, f"{path}&index={node.api.indexed(path)[0]}")
+                         for path in paths)
+        node.api.register(Name="web", ID="a", Tags=["a"], Check=LONG)
+        self.assertEqual([entry["Service"]["ID"] for entry in a.result(30)], ["a"])
+        node.api.put("check/warn/service:a")
+        self.assertEqual([check["CheckID"] for check in warning.result(30)], ["service:a"])
+        node.api.register(Name="web", ID="b", Tags=["b"])
+        self.assertEqual([entry["Service"]["ID"] for entry in b.result(30)], ["b"])
 
     def test_the_index_of_all_services_follows_instances_but_not_results(self):
         one, two = self.agent(1), self.agent(2)

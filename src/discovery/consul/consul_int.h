@@ -1,6 +1,6 @@
-/* consul_int.h - the parts of the Consul API. All state belongs to the server's thread.
+/* consul_int.h - the parts of the Consul API. Its state belongs to the server's thread.
  *
- *     server -> requests -> query -> topics -> lists, local -> objects      a read
+ *     server -> requests -> query -> topics -> lists (bodies.h)             a read
  *                        -> renders -> topics, lists                        a long read
  *                        -> agent -> service_json, check_json               a write
  *                        -> waiters                                         a wait
@@ -11,6 +11,7 @@
 
 #include "abridger.h"
 #include "absences.h"
+#include "bodies.h"
 
 #include "hearsay/catalog.h"
 #include "hearsay/consul.h"
@@ -27,6 +28,7 @@ enum {
     CONNECTION_BYTES = 16 << 10, /* for the headers of a request and of its reply */
     BODY_MAX = 128 << 10,
     WHY_SIZE = 400,
+    TAG_MEMOS = 8, /* queries with different filters seldom share one, and a memo can take 1 MB */
 };
 
 /* An error status with its sentence, or a status of 0. */
@@ -61,6 +63,8 @@ struct last_index {
 
 /* The index for the content with this hash. */
 uint64_t index_next(struct last_index *last, uint64_t hash, hs_wall now);
+/* The index with the same stamp for a part of that content. */
+uint64_t index_of_part(uint64_t index, uint64_t hash);
 /* Whether a client that sends `asked` has the current content. */
 bool index_is_current(uint64_t asked, uint64_t current);
 
@@ -84,42 +88,6 @@ void refusals_log(struct refusals *all, const struct request *q, const char *pat
 
 /* ---- query.c: what a read asks for ---- */
 
-enum endpoint {
-    /* These depend on one service. */
-    HEALTH_SERVICE,
-    HEALTH_CHECKS,
-    CATALOG_SERVICE,
-    /* These depend on the whole fleet. */
-    HEALTH_STATE,
-    HEALTH_NODE,
-    CATALOG_SERVICES,
-    CATALOG_NODES,
-    CATALOG_NODE,
-    /* These do not block. */
-    STATUS_LEADER,
-    STATUS_PEERS,
-    AGENT_MEMBERS,
-    /* These need no member list, but this member's instances. */
-    AGENT_SERVICES,
-    AGENT_SERVICE,
-    AGENT_CHECKS,
-    AGENT_HEALTH_ID,
-    AGENT_HEALTH_NAME,
-    /* These need neither. */
-    AGENT_SELF,
-    CATALOG_DATACENTERS,
-    FABIO_KEYS,
-};
-
-struct query {
-    enum endpoint endpoint;
-    /* All that selects the reply: "endpoint=", "name=", "passing=", "near=", "wan=", "text=", and
-     * any number of "tag=" and "node-meta=". */
-    struct hs_fields key;
-    uint64_t index;
-    int64_t wait_ms;
-};
-
 /* Refuses the parameters that would select other data than this fleet's. */
 bool query_is_in_scope(struct MHD_Connection *c, const char *datacenter, struct refusal *r);
 /* The key lies in `scratch`. */
@@ -130,56 +98,6 @@ int query_flag(struct MHD_Connection *c, const char *name);
 /* A route with a final slash matches every path below it. */
 bool query_path_matches(const char *path, const char *route);
 bool query_refuse_path(const char *path, struct refusal *r);
-
-/* ---- objects.c, lists.c and local.c: JSON. Each function returns NULL if out of memory. ---- */
-
-struct source {
-    const struct hs_topo *topo;
-    const struct hs_conf *conf;
-    uint64_t namesakes;           /* hs_catalog_namesakes() */
-    struct hs_registry *registry; /* may be NULL */
-};
-
-const char *object_node_name(const struct source *from, uint32_t node, char buf[HS_NODE_NAME_SIZE]);
-json_t *object_node(const struct source *from, uint32_t node);
-json_t *object_tags(const struct hs_definition *d);
-json_t *object_service(const struct hs_definition *d);
-/* The same with the ModifyIndex that Consul's catalog has, and its agent has not. */
-json_t *object_listed_service(const struct hs_definition *d);
-json_t *object_catalog_entry(const struct source *from, uint32_t node,
-                             const struct hs_definition *d);
-json_t *object_services(const struct source *from, uint32_t node,
-                        json_t *(*object)(const struct hs_definition *));
-json_t *object_member(const struct source *from, uint32_t node);
-json_t *object_self(const struct source *from);
-/* Returns the container, or frees it and returns NULL after a failed call of Jansson. */
-json_t *object_unless_failed(json_t *container, int failures);
-
-/* Each instance carries a copy of its member's checks. AS_HELD_DOWN fails the instance's checks. */
-enum { OF_INSTANCE = 1, OF_MEMBER = 2, AS_HELD_DOWN = 4 };
-/* These append to an array, and return false if out of memory. */
-bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node,
-                            bool is_alive);
-bool object_add_drain(json_t *checks, const struct source *from, uint32_t node);
-bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
-                       const struct hs_description *about, unsigned owners);
-/* `l` is from hs_registry_member_checks(). */
-bool object_add_own_member_checks(json_t *checks, const struct source *from,
-                                  const struct hs_listing *l);
-
-/* For the endpoints from AGENT_SERVICES to AGENT_HEALTH_NAME. A string stands for a reply in plain
- * text. May change *status. */
-json_t *local_value(const struct source *from, const struct query *q, unsigned *status);
-
-struct body {
-    char *text; /* from hs_alloc() */
-    size_t n;
-    unsigned status;
-    bool is_json;
-};
-
-/* The quota may be NULL. */
-struct body lists_render(const struct source *from, const struct query *q, struct hs_quota *quota);
 
 /* ---- topics.c: the current reply and index of each distinct query ---- */
 
@@ -196,9 +114,9 @@ struct topic {
     struct hs_rendering *text;      /* the body of the response, if the renderer has written it */
     struct hs_rendering *next_text; /* under way, or NULL */
     struct edition edition;
-    uint64_t index;       /* 0 before the first reply */
-    int64_t render_at_ms; /* mono: a change starts no rendering before this time */
-    uint64_t failures_n;  /* of renderings; `error` is about the last one */
+    uint64_t index;      /* 0 before the first reply */
+    bool is_long;        /* the renderer has written the last reply */
+    uint64_t failures_n; /* of renderings; `error` is about the last one */
     char error[WHY_SIZE];
     size_t body_n;
     uint32_t requests_n; /* that wait for it, or have waited and are not answered yet */
@@ -313,12 +231,14 @@ struct hs_consul {
     size_t bodies_n; /* bytes in all unfinished writes */
     struct hs_prng prng;
     uint32_t waiters_n, writers_n;
-    uint64_t reviewed;               /* topics_state() at the last review of the waiters */
-    int64_t review_at_ms, due_at_ms; /* mono: the earliest next review; the earliest timeout */
+    uint64_t reviewed; /* topics_state() at the last review of the waiters */
+    int64_t resume_us; /* mono: changes wait for their review until then */
+    int64_t due_at_ms; /* mono: the earliest timeout */
     struct request *waiters[HS_CONSUL_CONNECTIONS_MAX];
     struct topics topics;
     struct hs_renderer *renderer;
-    atomic_bool has_renderings; /* the renderer has news */
+    struct tag_memo tag_memos[TAG_MEMOS]; /* belong to the renderer's thread */
+    atomic_bool has_renderings;           /* the renderer has news */
     struct hs_field_buffer scratch;
 };
 
@@ -361,11 +281,11 @@ void clients_drop_overdue_readers(struct hs_consul *s);
 /* Answers a new socket with 429, and closes it. */
 void clients_turn_away(struct hs_consul *s, int fd);
 
-/* renders.c. Each false result of the first two means that there is no memory. */
+/* renders.c. A false result means that there is no memory. */
 bool renders_init(struct hs_consul *s);
 /* Makes sure that a rendering of the topic is under way. */
 bool renders_start(struct hs_consul *s, struct topic *t);
-bool renders_is_long(const struct query *q, const struct hs_topo *t);
+void renders_fini(struct hs_consul *s);
 /* Takes the result of the topic's rendering, if that is done. */
 void renders_collect(struct hs_consul *s, struct topic *t);
 
@@ -374,6 +294,10 @@ void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms);
 void waiters_wake(struct hs_consul *s, struct request *q, enum request_state state);
 /* Wakes the requests that can be answered. */
 void waiters_review(struct hs_consul *s, bool has_renderings);
+/* Whether blocking queries have used up their share of this thread's time. */
+bool waiters_are_paused(const struct hs_consul *s);
+/* Charges that share with the work since `began`, when hs_clock_cpu_ns() was cpu_ns. */
+void waiters_charge(struct hs_consul *s, hs_mono began, int64_t cpu_ns);
 /* The mono ms at which a review is due; INT64_MAX for never. */
 int64_t waiters_due_ms(const struct hs_consul *s);
 

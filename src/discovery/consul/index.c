@@ -24,6 +24,11 @@ uint64_t index_next(struct last_index *last, uint64_t hash, hs_wall now)
     return (uint64_t)last->stamp << INDEX_HASH_BITS | (hash & HASH_MASK);
 }
 
+uint64_t index_of_part(uint64_t index, uint64_t hash)
+{
+    return (index & ~HASH_MASK) | (hash & HASH_MASK);
+}
+
 /* Some clients send their last index plus one. An outdated index of this member is lower than the
  * current index, so it cannot be mistaken for such a request. */
 bool index_is_current(uint64_t asked, uint64_t current)

@@ -1,6 +1,7 @@
 /* local.c - the reads below /v1/agent/ that describe only this member, and so need no list. */
-#include "consul_int.h"
+#include "bodies.h"
 
+#include <microhttpd.h>
 #include <strings.h>
 
 /* From best to worst. */
@@ -14,111 +15,106 @@ static const struct {
                 {"critical", MHD_HTTP_SERVICE_UNAVAILABLE},
                 {"maintenance", MHD_HTTP_SERVICE_UNAVAILABLE}};
 
-static const char *text_of(json_t *object, const char *key)
-{
-    return json_string_value(json_object_get(object, key));
-}
-
 /* The snapshot has the member's own checks only while the member has an instance. */
-static bool add_member_checks(json_t *checks, const struct source *from)
+static void put_checks_by_id(struct hs_buffer *out, const struct source *from)
 {
-    struct hs_listing *l =
+    struct check_list checks = {.out = out, .from = from, .is_keyed = true};
+    struct hs_listing *own =
         from->registry != NULL ? hs_registry_member_checks(from->registry) : NULL;
-    bool ok = object_add_drain(checks, from, 0) &&
-              (l == NULL || object_add_own_member_checks(checks, from, l));
-    hs_listing_drop(l);
-    return ok;
-}
-
-static json_t *checks_by_id(const struct source *from)
-{
-    json_t *list = json_array(), *by_id = json_object();
     struct hs_description about;
-    int failures = !add_member_checks(list, from);
+    hs_json_open(out, NULL, '{');
+    check_list_add_drain(&checks);
+    if (own != NULL)
+        check_list_add_own(&checks, own);
+    hs_listing_drop(own);
     for (uint32_t i = 0; hs_catalog_describe(from->topo, 0, i, &about); i++)
-        failures += !object_add_checks(list, from, 0, &about, OF_INSTANCE);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *check = json_array_get(list, i);
-        failures += json_object_set(by_id, text_of(check, "CheckID"), check) != 0;
-    }
-    json_decref(list);
-    return object_unless_failed(by_id, failures);
+        check_list_add(&checks, &about, OF_INSTANCE);
+    hs_json_close(out, '}');
 }
 
-static enum verdict verdict_of(json_t *checks, const struct source *from,
-                               const struct hs_definition *d)
+static enum verdict verdict_of(const struct source *from, const struct hs_description *about)
+{
+    struct check_list checks = {.from = from};
+    if (about->definition.is_in_maintenance || from->topo->nodes[0].is_drained)
+        return MAINTENANCE;
+    check_list_add(&checks, about, OF_INSTANCE | OF_MEMBER);
+    return checks.worst == CHECK_CRITICAL  ? CRITICAL
+           : checks.worst == CHECK_WARNING ? WARNING
+                                           : PASSING;
+}
+
+static void put_health_of(struct hs_buffer *out, const struct source *from,
+                          const struct hs_description *about, enum verdict v)
+{
+    struct check_list checks = {.out = out, .from = from};
+    hs_json_open(out, NULL, '{');
+    object_put_text(out, "AggregatedStatus", verdicts[v].name);
+    object_put_service(out, "Service", &about->definition, OF_AGENT);
+    hs_json_open(out, "Checks", '[');
+    check_list_add_drain(&checks);
+    check_list_add(&checks, about, OF_INSTANCE | OF_MEMBER);
+    hs_json_close(out, ']');
+    hs_json_close(out, '}');
+}
+
+static bool is_asked_for(const struct query *q, const struct hs_definition *d)
+{
+    const char *name = hs_fields_get(q->key, "name=", "");
+    return (q->endpoint == AGENT_HEALTH_NAME ? strcasecmp(d->name, name) : strcmp(d->id, name)) ==
+           0;
+}
+
+static void put_health(struct hs_buffer *out, const struct source *from, const struct query *q,
+                       struct body *body)
 {
     enum verdict worst = PASSING;
-    if (d->is_in_maintenance || from->topo->nodes[0].is_drained)
-        return MAINTENANCE;
-    for (size_t i = 0; i < json_array_size(checks); i++)
-        for (enum verdict v = worst; v <= CRITICAL; v++)
-            if (strcmp(text_of(json_array_get(checks, i), "Status"), verdicts[v].name) == 0)
-                worst = v;
-    return worst;
-}
-
-/* Lowers *worst to the instance's verdict. */
-static json_t *health_of(const struct source *from, const struct hs_description *about,
-                         enum verdict *worst)
-{
-    json_t *checks = json_array();
-    bool ok = object_add_drain(checks, from, 0) &&
-              object_add_checks(checks, from, 0, about, OF_INSTANCE | OF_MEMBER);
-    enum verdict v = verdict_of(checks, from, &about->definition);
-    *worst = v > *worst ? v : *worst;
-    return json_pack("{ss so so}", "AggregatedStatus", verdicts[v].name, "Service",
-                     object_service(&about->definition), "Checks",
-                     object_unless_failed(checks, !ok));
-}
-
-static json_t *health_by_name(const struct source *from, const char *name, enum verdict *worst)
-{
-    json_t *list = json_array();
     struct hs_description about;
-    int failures = 0;
-    for (uint32_t i = 0; hs_catalog_describe(from->topo, 0, i, &about); i++)
-        if (strcasecmp(about.definition.name, name) == 0)
-            failures += json_array_append_new(list, health_of(from, &about, worst));
-    return object_unless_failed(list, failures);
+    bool is_known = false;
+    body->is_json = hs_fields_number(q->key, "text=", 0) == 0;
+    bool is_array = body->is_json && q->endpoint == AGENT_HEALTH_NAME;
+    if (is_array)
+        hs_json_open(out, NULL, '[');
+    for (uint32_t i = 0; hs_catalog_describe(from->topo, 0, i, &about); i++) {
+        if (!is_asked_for(q, &about.definition))
+            continue;
+        enum verdict v = verdict_of(from, &about);
+        worst = v > worst ? v : worst;
+        is_known = true;
+        if (body->is_json)
+            put_health_of(out, from, &about, v);
+    }
+    if (is_array)
+        hs_json_close(out, ']');
+    if (!body->is_json)
+        hs_buffer_puts(out, is_known ? verdicts[worst].name
+                                     : "this node has no instance with that name");
+    body->status = is_known ? verdicts[worst].status : MHD_HTTP_NOT_FOUND;
 }
 
-static bool find_instance(const struct source *from, const char *id, struct hs_description *about)
+static bool find_instance(const struct source *from, const struct query *q,
+                          struct hs_description *about)
 {
     for (uint32_t i = 0; hs_catalog_describe(from->topo, 0, i, about); i++)
-        if (strcmp(about->definition.id, id) == 0)
+        if (is_asked_for(q, &about->definition))
             return true;
     return false;
 }
 
-static json_t *health(const struct source *from, const struct query *q,
-                      const struct hs_description *about, unsigned *status)
-{
-    enum verdict worst = PASSING;
-    json_t *value = about != NULL
-                        ? health_of(from, about, &worst)
-                        : health_by_name(from, hs_fields_get(q->key, "name=", ""), &worst);
-    bool is_unknown = json_is_array(value) && json_array_size(value) == 0;
-    *status = is_unknown ? MHD_HTTP_NOT_FOUND : verdicts[worst].status;
-    if (value == NULL || hs_fields_number(q->key, "text=", 0) == 0)
-        return value;
-    json_decref(value);
-    return json_string(is_unknown ? "this node has no instance with that name"
-                                  : verdicts[worst].name);
-}
-
-json_t *local_value(const struct source *from, const struct query *q, unsigned *status)
+void local_put(struct hs_buffer *out, const struct source *from, const struct query *q,
+               struct body *body)
 {
     struct hs_description about;
-    if (q->endpoint == AGENT_SERVICES)
-        return object_services(from, 0, object_service);
-    if (q->endpoint == AGENT_CHECKS)
-        return checks_by_id(from);
-    if (q->endpoint == AGENT_HEALTH_NAME)
-        return health(from, q, NULL, status);
-    if (find_instance(from, hs_fields_get(q->key, "name=", ""), &about))
-        return q->endpoint == AGENT_SERVICE ? object_service(&about.definition)
-                                            : health(from, q, &about, status);
-    *status = MHD_HTTP_NOT_FOUND;
-    return json_string("this node has no instance with that ID");
+    if (q->endpoint == AGENT_SERVICES) {
+        object_put_services(out, NULL, from, 0, OF_AGENT);
+    } else if (q->endpoint == AGENT_CHECKS) {
+        put_checks_by_id(out, from);
+    } else if (q->endpoint != AGENT_HEALTH_NAME && !find_instance(from, q, &about)) {
+        body->status = MHD_HTTP_NOT_FOUND;
+        body->is_json = false;
+        hs_buffer_puts(out, "this node has no instance with that ID");
+    } else if (q->endpoint == AGENT_SERVICE) {
+        object_put_service(out, NULL, &about.definition, OF_AGENT);
+    } else {
+        put_health(out, from, q, body);
+    }
 }

@@ -5,45 +5,42 @@
  */
 #include "consul_int.h"
 
-enum { PACE = 3 }; /* a change renders a topic again after this multiple of its cost */
+enum { CREDIT_MS = 1000 }; /* of CPU time: a dozen of the longest lists need not wait */
 
 /* The arguments of a rendering. */
 struct order {
-    struct edition edition; /* set by the renderer, like cost_ms */
-    int64_t cost_ms;
+    struct edition edition; /* set by the renderer */
     enum endpoint endpoint;
     size_t key_n;
     char key[];
 };
 
-bool renders_is_long(const struct query *q, const struct hs_topo *t)
+static struct tag_memo *memo_of(struct hs_consul *s, const struct order *o)
 {
-    size_t items_n = 0;
-    uint32_t n = 0;
-    const struct hs_catalog_service *const *services = NULL;
-    if (q->endpoint <= CATALOG_SERVICE)
-        services = hs_catalog_select(t, hs_fields_get(q->key, "name=", ""), &n);
-    if (q->endpoint == HEALTH_STATE || q->endpoint == CATALOG_SERVICES)
-        services = hs_catalog_select(t, NULL, &n);
-    if (q->endpoint == HEALTH_STATE || q->endpoint == CATALOG_NODES || q->endpoint == AGENT_MEMBERS)
-        items_n = t->nodes_n;
-    for (uint32_t i = 0; i < n; i++)
-        items_n += services[i]->instances.n;
-    return items_n > HS_RENDER_INLINE_MAX;
+    uint64_t query = hs_catalog_hash(0, o->key, o->key_n);
+    struct tag_memo *memo = &s->tag_memos[query % TAG_MEMOS];
+    if (memo->query != query)
+        tag_memo_free(memo);
+    memo->query = query;
+    return memo;
 }
 
-/* On the renderer's thread. */
+/* On the renderer's thread. With a memo, the work can be less than a copy of the snapshot. */
 static struct hs_rendered render(void *server, void *args, struct hs_quota *quota)
 {
-    const struct hs_consul *s = server;
+    struct hs_consul *s = server;
     struct order *o = args;
     struct query q = {.endpoint = o->endpoint, .key = {o->key, o->key + o->key_n}};
-    int64_t cpu_ns = hs_clock_cpu_ns();
-    const struct hs_published *view = hs_published_take(s->snapshot, s->node.render_reader);
+    struct tag_memo *memo = q.endpoint == CATALOG_SERVICES ? memo_of(s, o) : NULL;
+    const struct hs_published *view =
+        hs_published_keep(hs_published_begin(s->snapshot, s->node.render_reader));
+    hs_snapshot_end(s->snapshot, s->node.render_reader);
+    if (view->topo->has_list && lists_is_long(&q, view->topo, memo))
+        view = hs_published_detach(view);
     struct hs_rendered text = {.error = view == NULL ? HS_RENDER_NO_MEMORY : HS_CATALOG_NO_LIST};
     if (view != NULL && view->topo->has_list) {
         struct source from = {view->topo, &view->conf, hs_catalog_namesakes(view->topo),
-                              s->node.registry};
+                              s->node.registry, memo};
         struct body body = lists_render(&from, &q, quota);
         text = (struct hs_rendered){.text = body.text,
                                     .n = body.n,
@@ -51,7 +48,6 @@ static struct hs_rendered render(void *server, void *args, struct hs_quota *quot
         o->edition = edition_of(&q, view, from.namesakes, &body);
     }
     hs_published_drop(view);
-    o->cost_ms = (hs_clock_cpu_ns() - cpu_ns) / 1000000;
     return text;
 }
 
@@ -64,9 +60,16 @@ static void wake(void *server)
 
 bool renders_init(struct hs_consul *s)
 {
-    s->renderer = hs_renderer_create(
-        &(struct hs_renderer_conf){.name = "render-consul", .wake = wake, .ctx = s});
+    s->renderer = hs_renderer_create(&(struct hs_renderer_conf){
+        .name = "render-consul", .wake = wake, .ctx = s, .credit_ms = CREDIT_MS});
     return s->renderer != NULL;
+}
+
+void renders_fini(struct hs_consul *s)
+{
+    hs_renderer_destroy(s->renderer);
+    for (size_t i = 0; i < TAG_MEMOS; i++)
+        tag_memo_free(&s->tag_memos[i]);
 }
 
 bool renders_start(struct hs_consul *s, struct topic *t)
@@ -92,7 +95,6 @@ void renders_collect(struct hs_consul *s, struct topic *t)
         return;
     const struct order *o = hs_rendering_args(x);
     t->next_text = NULL;
-    t->render_at_ms = hs_clock().mono.ms + PACE * o->cost_ms;
     if (text->is_at_limit)
         clients_count(s, HS_CONSUL_REPLIES);
     if (text->error != NULL || !topics_install_rendering(&s->topics, t, x, o->edition)) {

@@ -224,21 +224,30 @@ static bool may_block(const struct hs_consul *s, const struct request *q, const 
     return !q->has_blocked && query->index != 0 && !s->is_finishing;
 }
 
-/* A long list changes faster than it is rendered, so it need only be newer than the request. */
+/* A long list changes faster than it is rendered, so it need only be newer than the request. A
+ * watcher that returns during a pause waits for the next review, like those that have stayed. */
 static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
                                     const struct query *query, const struct hs_published *view)
 {
     struct topic *t = q->topic;
-    bool is_long = renders_is_long(query, view->topo);
     bool is_current = topics_is_current(&s->topics, t, view->topo);
+    bool is_ready = is_current && t->response != NULL;
+    bool is_long = !is_ready && lists_is_long(query, view->topo, NULL);
+    bool may_wait = may_block(s, q, query) && query->endpoint < STATUS_LEADER;
+    bool is_watcher = may_wait && t->index != 0 && index_is_current(query->index, t->index);
     if (is_long && !is_current && (t->index == 0 || t->edition.version < q->version))
         return await_rendering(s, q);
-    if (!is_long && (!is_current || t->response == NULL) &&
-        !topics_render(&s->topics, t, view, s->node.registry))
-        return send_unavailable(q, HS_RENDER_NO_MEMORY);
-    bool may_wait = may_block(s, q, query) && query->endpoint < STATUS_LEADER;
+    if (!is_long && !is_ready && !(is_watcher && waiters_are_paused(s))) {
+        hs_mono began = hs_clock().mono;
+        int64_t cpu_ns = is_watcher ? hs_clock_cpu_ns() : 0;
+        if (!topics_render(&s->topics, t, view, s->node.registry))
+            return send_unavailable(q, HS_RENDER_NO_MEMORY);
+        if (is_watcher)
+            waiters_charge(s, began, cpu_ns);
+        is_current = true;
+    }
     if (may_wait && index_is_current(query->index, t->index)) {
-        if (is_long && !is_current)
+        if (!is_current)
             s->reviewed = 0; /* the last review may have seen the change, but not this request */
         return block(s, q, query->wait_ms, t->index);
     }

@@ -81,7 +81,7 @@ void hs_consul_destroy(struct hs_consul *s)
         return;
     hs_consul_close(s);
     topics_evict(&s->topics);
-    hs_renderer_destroy(s->renderer);
+    renders_fini(s);
     if (s->epoll_fd >= 0)
         close(s->epoll_fd);
     hs_lock_destroy(s->lock);

@@ -111,9 +111,9 @@ struct topic *topics_get(struct topics *all, const struct query *q)
     return *bucket = t;
 }
 
-/* All queries about one service share their hash, whatever their filters. Only with near=_agent
+/* All queries about one service share their basis, whatever their filters. Only with near=_agent
  * does the reply depend on the answering member. */
-static uint64_t service_hash(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
+static uint64_t service_basis(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
 {
     const struct hs_catalog_service *s = hs_catalog_find(topo, hs_fields_get(q->key, "name=", ""));
     const struct hs_topo_node *own = &topo->nodes[0];
@@ -123,33 +123,15 @@ static uint64_t service_hash(const struct query *q, const struct hs_topo *topo, 
     return hs_wire_mix(s != NULL ? s->digest : 0, namesakes + origin);
 }
 
-/* Unlike the service's digest, this hash ignores the results of checks. */
-static uint64_t definitions_hash(const struct hs_topo *topo, const struct hs_instances *list)
-{
-    uint64_t hash = 0;
-    struct hs_description about;
-    for (const struct hs_instance *in = list->v; in < list->v + list->n; in++) {
-        hs_catalog_describe(topo, in->node, in->index, &about);
-        struct hs_fields f = about.definition.fields;
-        hash += hs_wire_mix(hs_hash(&topo->nodes[in->node].id, HS_ID_LEN),
-                            hs_hash(f.p, (size_t)(f.end - f.p)));
-    }
-    return hash;
-}
-
 /* Clients wait for changes that the body does not show, such as an instance's new port: Fabio on
- * health/state, and Spring Cloud on catalog/services. */
-static uint64_t body_hash(const struct query *q, const struct hs_topo *topo, const char *body,
-                          size_t n)
+ * health/state/any, and Spring Cloud on catalog/services. */
+static uint64_t body_hash(const struct query *q, const struct hs_topo *topo,
+                          const struct body *body)
 {
-    uint64_t hash = hs_hash(body, n);
-    uint32_t services_n;
-    const struct hs_catalog_service *const *services = hs_catalog_select(topo, NULL, &services_n);
-    for (uint32_t i = 0; q->endpoint == HEALTH_STATE && i < services_n; i++)
-        hash += services[i]->digest;
-    for (uint32_t i = 0; q->endpoint == CATALOG_SERVICES && i < services_n; i++)
-        hash += definitions_hash(topo, &services[i]->instances);
-    return hs_wire_mix(hash, 1);
+    bool follows_instances = q->endpoint == CATALOG_SERVICES ||
+                             (q->endpoint == HEALTH_STATE && check_status_of(q) < CHECK_WARNING);
+    return hs_catalog_hash(follows_instances ? topo->catalog->definitions_digest : 0, body->text,
+                           body->n);
 }
 
 static uint64_t subject_of(const struct query *q)
@@ -164,17 +146,17 @@ static uint64_t subject_of(const struct query *q)
 
 static uint64_t basis_of(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
 {
-    return q->endpoint <= CATALOG_SERVICE ? service_hash(q, topo, namesakes) : topics_state(topo);
+    if (q->endpoint == CATALOG_SERVICES && !filter_of(topo, q).has_node_meta)
+        return topo->catalog->definitions_digest;
+    return q->endpoint <= CATALOG_SERVICE ? service_basis(q, topo, namesakes) : topics_state(topo);
 }
 
 struct edition edition_of(const struct query *q, const struct hs_published *view,
                           uint64_t namesakes, const struct body *body)
 {
-    struct edition e = {.version = view->version, .basis = basis_of(q, view->topo, namesakes)};
-    e.hash = q->endpoint <= CATALOG_SERVICE || body->text == NULL
-                 ? e.basis
-                 : body_hash(q, view->topo, body->text, body->n);
-    return e;
+    return (struct edition){.version = view->version,
+                            .basis = basis_of(q, view->topo, namesakes),
+                            .hash = body->text != NULL ? body_hash(q, view->topo, body) : 0};
 }
 
 static uint64_t namesakes_of(struct topics *all, const struct hs_topo *topo)
@@ -192,11 +174,14 @@ bool topics_is_current(struct topics *all, const struct topic *t, const struct h
            t->edition.basis == basis_of(&t->query, topo, namesakes_of(all, topo));
 }
 
+/* One change of a service raises its stamp once, however many queries about it change. */
 static uint64_t index_for(struct topics *all, const struct topic *t, struct edition e)
 {
     struct last_index *last = &all->last[subject_of(&t->query) % TOPIC_BUCKETS];
-    return t->index != 0 && e.hash == t->edition.hash ? t->index
-                                                      : index_next(last, e.hash, hs_clock().wall);
+    if (t->index != 0 && e.hash == t->edition.hash)
+        return t->index;
+    uint64_t whole = t->query.endpoint <= CATALOG_SERVICE ? e.basis : e.hash;
+    return index_of_part(index_next(last, whole, hs_clock().wall), e.hash);
 }
 
 static bool install(struct topics *all, struct topic *t, struct MHD_Response *response,
@@ -216,7 +201,7 @@ static bool install(struct topics *all, struct topic *t, struct MHD_Response *re
 bool topics_render(struct topics *all, struct topic *t, const struct hs_published *view,
                    struct hs_registry *registry)
 {
-    struct source from = {view->topo, &view->conf, namesakes_of(all, view->topo), registry};
+    struct source from = {view->topo, &view->conf, namesakes_of(all, view->topo), registry, NULL};
     struct body body = lists_render(&from, &t->query, NULL);
     if (body.text == NULL)
         return false;
@@ -225,6 +210,7 @@ bool topics_render(struct topics *all, struct topic *t, const struct hs_publishe
     struct edition e = edition_of(&t->query, view, from.namesakes, &body);
     uint64_t index = index_for(all, t, e);
     t->status = body.status;
+    t->is_long = false;
     return install(all, t, create_response(all, body, index), body.n, e, index);
 }
 
@@ -243,6 +229,7 @@ bool topics_install_rendering(struct topics *all, struct topic *t, struct hs_ren
     if (!install(all, t, response, text->n, edition, index))
         return false;
     t->text = x;
+    t->is_long = true;
     t->status = MHD_HTTP_OK;
     return true;
 }

@@ -9,7 +9,7 @@
 #include <sys/epoll.h>
 
 enum {
-    PACE = 3, /* reviews pause for this multiple of their cost, so a mass change is batched */
+    CREDIT_MS = 10, /* of CPU time; beyond it, reviews pause, so a mass change is batched */
     HOLD_MS =
         10, /* a longer review goes on with a copy of the snapshot, which the owner needs back */
 };
@@ -46,18 +46,6 @@ void waiters_wake(struct hs_consul *s, struct request *q, enum request_state sta
     MHD_resume_connection(q->connection);
 }
 
-/* Starts a rendering for a topic that has changed, or makes a later review due. */
-static bool has_long_news(struct hs_consul *s, struct request *q, const struct hs_topo *topo)
-{
-    struct topic *t = q->topic;
-    if (t->index != q->index || t->next_text != NULL || topics_is_current(&s->topics, t, topo))
-        return t->index != q->index;
-    if (hs_clock().mono.ms >= t->render_at_ms)
-        return !renders_start(s, t);
-    s->due_at_ms = hs_min(s->due_at_ms, t->render_at_ms);
-    return false;
-}
-
 /* Short topics are rendered only if `has_changed`. */
 static bool has_news(struct hs_consul *s, struct request *q, const struct hs_published *view,
                      bool has_changed)
@@ -72,15 +60,14 @@ static bool has_news(struct hs_consul *s, struct request *q, const struct hs_pub
         return true;
     if (q->index == 0)
         return t->next_text == NULL || t->edition.version >= q->version;
-    if (!view->topo->has_list)
+    if (!view->topo->has_list || t->index != q->index)
         return true;
-    if (!has_changed && t->render_at_ms == 0)
+    if ((!has_changed && !t->is_long) || t->next_text != NULL ||
+        topics_is_current(&s->topics, t, view->topo))
         return false;
-    if (renders_is_long(&t->query, view->topo))
-        return has_long_news(s, q, view->topo);
-    return (!topics_is_current(&s->topics, t, view->topo) &&
-            !topics_render(&s->topics, t, view, s->node.registry)) ||
-           t->index != q->index;
+    if (lists_is_long(&t->query, view->topo, NULL))
+        return !renders_start(s, t);
+    return !topics_render(&s->topics, t, view, s->node.registry) || t->index != q->index;
 }
 
 static void review_all(struct hs_consul *s, const struct hs_published *view, bool has_changed)
@@ -101,15 +88,25 @@ static void review_all(struct hs_consul *s, const struct hs_published *view, boo
     hs_published_drop(view);
 }
 
+bool waiters_are_paused(const struct hs_consul *s)
+{
+    return hs_clock().mono.ms < s->resume_us / 1000;
+}
+
+void waiters_charge(struct hs_consul *s, hs_mono began, int64_t cpu_ns)
+{
+    s->resume_us = hs_render_resume_us(s->resume_us, began, hs_clock_cpu_ns() - cpu_ns, CREDIT_MS);
+}
+
 void waiters_review(struct hs_consul *s, bool has_renderings)
 {
     if (s->waiters_n == 0)
         return;
     const struct hs_published *view = consul_view(s);
-    int64_t now = hs_clock().mono.ms;
+    hs_mono now = hs_clock().mono;
     uint64_t state = topics_state(view->topo);
-    bool has_changed = state != s->reviewed && now >= s->review_at_ms;
-    if (!has_changed && !has_renderings && s->writers_n == 0 && now < s->due_at_ms) {
+    bool has_changed = state != s->reviewed && !waiters_are_paused(s);
+    if (!has_changed && !has_renderings && s->writers_n == 0 && now.ms < s->due_at_ms) {
         hs_published_drop(view);
         return;
     }
@@ -117,7 +114,7 @@ void waiters_review(struct hs_consul *s, bool has_renderings)
     review_all(s, view, has_changed);
     if (has_changed) {
         s->reviewed = state;
-        s->review_at_ms = now + PACE * ((hs_clock_cpu_ns() - cpu_ns) / 1000000);
+        waiters_charge(s, now, cpu_ns);
     }
 }
 
@@ -128,5 +125,5 @@ int64_t waiters_due_ms(const struct hs_consul *s)
     const struct hs_published *view = consul_view(s);
     bool has_changed = topics_state(view->topo) != s->reviewed;
     hs_published_drop(view);
-    return has_changed ? hs_min(s->review_at_ms, s->due_at_ms) : s->due_at_ms;
+    return has_changed ? hs_min(s->resume_us / 1000, s->due_at_ms) : s->due_at_ms;
 }

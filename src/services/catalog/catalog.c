@@ -29,6 +29,7 @@ void hs_catalog_destroy(struct hs_catalog *c)
         catalog_service_destroy(c->services[i]);
     hs_free(c->services);
     hs_free(c->names.v);
+    hs_free(c->alerts);
     hs_free(c);
 }
 
@@ -52,7 +53,10 @@ struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c)
     *copy = *c;
     copy->services_n = 0;
     copy->services = hs_alloc_raw((c->services_n + 1) * sizeof(struct hs_catalog_service *));
-    bool ok = own_list(&copy->names) && copy->services != NULL;
+    copy->alerts = hs_alloc_raw((c->alerts_max + 1) * sizeof(c->alerts[0]));
+    bool ok = own_list(&copy->names) && copy->services != NULL && copy->alerts != NULL;
+    if (ok && c->alerts_max > 0)
+        memcpy(copy->alerts, c->alerts, c->alerts_max * sizeof(c->alerts[0]));
     for (uint32_t i = 0; ok && i < c->services_n; i++) {
         const struct hs_catalog_service *from = c->services[i];
         struct hs_catalog_service *s = catalog_service_create(from->name, strlen(from->name));
@@ -69,6 +73,19 @@ struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c)
 }
 
 /* ---- services ---- */
+
+/* The lanes are independent, so the processor mixes their words at the same time. */
+uint64_t hs_catalog_hash(uint64_t hash, const char *p, size_t n)
+{
+    enum { LANES = 4, WORD = sizeof(uint64_t), BLOCK = LANES * WORD };
+    uint64_t lanes[LANES] = {0};
+    for (; n >= BLOCK; p += BLOCK, n -= BLOCK)
+        for (size_t i = 0; i < LANES; i++)
+            lanes[i] = hs_wire_mix(lanes[i], hs_get64((const uint8_t *)p + i * WORD));
+    for (size_t i = 0; i < LANES; i++)
+        hash = hs_wire_mix(hash, lanes[i]);
+    return hs_wire_mix(hash, hs_hash(p, n));
+}
 
 int catalog_order_instances(const struct hs_topo *t, const struct hs_instance *a,
                             const struct hs_instance *b)

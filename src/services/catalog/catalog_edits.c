@@ -28,14 +28,6 @@ static uint64_t hash_text(uint64_t hash, const char *text)
     return hs_wire_mix(hash, hs_hash(text, strlen(text)));
 }
 
-/* Takes a word at a time, because one removal moves all later instances of its member. */
-static uint64_t hash_fields(uint64_t hash, struct hs_fields f)
-{
-    for (; f.end - f.p >= (ptrdiff_t)sizeof(hash); f.p += sizeof(hash))
-        hash = hs_wire_mix(hash, hs_get64((const uint8_t *)f.p));
-    return hs_wire_mix(hash, hs_hash(f.p, (size_t)(f.end - f.p)));
-}
-
 static void set_address(struct hs_instance *in, const char *address)
 {
     in->is_ipv6 = strchr(address, ':') != NULL;
@@ -73,7 +65,9 @@ static void add_definition(struct edit *e, const struct hs_listing *l)
     struct hs_fields rest = d->fields;
     for (const char *tag; e->is_added && (tag = hs_fields_next(&rest, "tag=")) != NULL;)
         e->in.tag_bits |= hs_tag_bits(hs_tag_key(tag, strlen(tag)), e->in.node);
-    e->digest = hash_fields(e->digest, d->fields);
+    e->definition_digest =
+        hs_catalog_hash(e->definition_digest, d->fields.p, (size_t)(d->fields.end - d->fields.p));
+    e->digest = hs_wire_mix(e->digest, e->definition_digest);
     for (uint32_t i = 0; i < d->checks_n; i++)
         e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
 }
@@ -89,8 +83,8 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
     if (line[0] == '\0')
         return;
     struct hs_instance in = instance_at(t, node, 0);
-    uint64_t member = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
-    member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n)) + n->is_drained;
+    uint64_t host = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
+    uint64_t member = hash_text(hash_text(host, n->nodename), hs_topo_tags(n)) + n->is_drained;
     member = hash_text(member, catalog_zone(n));
     for (uint32_t i = 0;
          l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
@@ -102,7 +96,12 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
         in.result = s.result;
         in.standing = (uint8_t)catalog_standing(n, s.result);
         uint64_t own = (uint64_t)in.standing << 32 | (uint64_t)in.result << 16 | in.port;
-        struct edit e = {line, hs_wire_mix(member, own), in, (uint8_t)strlen(s.name), is_added};
+        struct edit e = {.service = line,
+                         .digest = hs_wire_mix(member, own),
+                         .definition_digest = hash_text(hs_wire_mix(host, in.port), s.name),
+                         .in = in,
+                         .service_n = (uint8_t)strlen(s.name),
+                         .is_added = is_added};
         if (l != NULL)
             add_definition(&e, l);
         add_edit(u, e);
@@ -120,9 +119,9 @@ static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node,
 {
     if (!u->has_names)
         return;
-    add_edit(u, (struct edit){"", 0, name_at(t, node, NAME_BY_ID), 0, is_added});
+    add_edit(u, (struct edit){"", 0, 0, name_at(t, node, NAME_BY_ID), 0, is_added});
     if (t->nodes[node].nodename[0] != '\0')
-        add_edit(u, (struct edit){"", 0, name_at(t, node, NAME_BY_NAME), 0, is_added});
+        add_edit(u, (struct edit){"", 0, 0, name_at(t, node, NAME_BY_NAME), 0, is_added});
 }
 
 /* Whether two states of a member give its instances the same properties. */

@@ -6,7 +6,7 @@
 
 struct edit {
     const char *service; /* not terminated; "" for an edit of the names */
-    uint64_t digest;
+    uint64_t digest, definition_digest;
     struct hs_instance in;
     uint8_t service_n;
     bool is_added;
@@ -22,5 +22,8 @@ struct update {
 
 /* Appends the edits of the member at that index, in both topologies. */
 void catalog_edit_member(struct update *u, uint32_t node);
+
+/* catalog_alerts.c. Counts the alerts of the changed members again. False if out of memory. */
+bool catalog_count_alerts(const struct update *u, struct hs_topo_changes changes);
 
 #endif

@@ -111,6 +111,9 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
     for (const struct edit *e = edits; e < edits + n; e++) {
         uint32_t step = e->is_added ? 1 : UINT32_MAX;
         s->digest += e->is_added ? e->digest : 0 - e->digest;
+        uint64_t defined = e->is_added ? e->definition_digest : 0 - e->definition_digest;
+        s->definitions_digest += defined;
+        u->catalog->definitions_digest += defined;
         s->ready_n += e->in.standing == HS_STANDING_READY ? step : 0;
         s->reserve_n += catalog_is_reserve((enum hs_standing)e->in.standing) ? step : 0;
         s->kept_n += e->in.standing == HS_STANDING_KEPT ? step : 0;
@@ -219,7 +222,8 @@ bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
     u.catalog = *c = *c != NULL ? *c : hs_alloc(sizeof(**c));
     for (uint32_t i = 0; u.catalog != NULL && i < changes.n; i++)
         catalog_edit_member(&u, hs_topo_changed(changes, i));
-    bool ok = u.catalog != NULL && !u.has_failed && (u.edits_n == 0 || apply(&u));
+    bool ok = u.catalog != NULL && !u.has_failed && (u.edits_n == 0 || apply(&u)) &&
+              (!has_names || catalog_count_alerts(&u, changes));
     hs_free(u.edits);
     if (ok) {
         apply_doubt(&u);
