@@ -104,6 +104,7 @@ static const char fleet[] =
     "with\n"
     "                       more than 16 instances, peers announce definitions. Registrations\n"
     "                       and deregistrations are then among the changes.\n"
+    "  --host-services N    In a fleet, further services that run on every peer (default 0).\n"
     "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
     "                       hosts, check results and tags (default 10, or 0 with --rate).\n"
     "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"

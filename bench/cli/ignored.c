@@ -56,6 +56,7 @@ static const struct {
     {"messages", BROADCAST},
     {"loss-timeout", CLIENTS | FLEET | FLEET_JOIN},
     {"services", FLEET | FLEET_JOIN},
+    {"host-services", FLEET | FLEET_JOIN},
     {"instance-tags", FLEET | FLEET_JOIN},
     {"churn", FLEET},
     {"queries", FLEET_QUERIES},

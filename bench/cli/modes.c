@@ -1,6 +1,8 @@
 /* modes.c - the defaults of each mode, and the options that it does not accept. */
 #include "options.h"
 
+#include "hearsay/definitions.h"
+
 #include <string.h>
 
 enum {
@@ -201,6 +203,9 @@ const char *mode_conflict(const struct options *o)
         return fleet_conflict(o);
     if (o->instance_tags > 0 && o->services == 0)
         return "--instance-tags needs --services of at least 1";
+    if (o->host_services > 0 &&
+        (o->services == 0 || o->services + o->host_services > HS_INSTANCES_MAX))
+        return "--host-services needs --services of at least 1, and the two may add up to 64";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
     if (o->is_overlay &&

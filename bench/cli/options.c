@@ -102,6 +102,7 @@ static const struct row {
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
+    {"host-services", NUMBER, AT(host_services), 0, HS_INSTANCES_MAX},
     {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
     {"churn", RATE, AT(churn), 0, CHURN_MAX},
     {"queries", RATE, AT(queries), 0, QUERIES_MAX},

@@ -81,6 +81,25 @@ static void compare_members(struct fleet *f, bool *is_listed, char why[ERROR_TEX
             snprintf(why, ERROR_TEXT_MAX, "the member list lacks %.12s", r->members[place].id.hex);
 }
 
+/* These services are too large for an answer of DNS. */
+static void compare_host_services(struct fleet *f, char why[ERROR_TEXT_MAX])
+{
+    char name[HS_SERVICE_NAME_SIZE];
+
+    for (uint32_t k = 0; k < f->roster.host_services_n && why[0] == '\0'; k++) {
+        struct hs_reply list, row;
+        roster_host_service_name(k, name);
+        if (!TARGET_ASK(&f->target, &list, "HEARSAY", "SERVICES", name, "SUMMARY")) {
+            snprintf(why, ERROR_TEXT_MAX, "HEARSAY SERVICES failed: %.200s", f->target.error);
+            return;
+        }
+        long long passing_n = hs_reply_shift(&list, &row) ? reply_value(row, "passing").number : 0;
+        if (passing_n != f->roster.alive_n)
+            snprintf(why, ERROR_TEXT_MAX, "%s has %lld passing instances instead of %u", name,
+                     passing_n, f->roster.alive_n);
+    }
+}
+
 static void find_difference(struct fleet *f, char why[ERROR_TEXT_MAX])
 {
     bool *is_listed = calloc(f->roster.places_n, sizeof(*is_listed));
@@ -92,6 +111,7 @@ static void find_difference(struct fleet *f, char why[ERROR_TEXT_MAX])
         snprintf(why, ERROR_TEXT_MAX, "the target's hash of all entries differs");
     else
         compare_members(f, is_listed, why);
+    compare_host_services(f, why);
     free(is_listed);
 }
 

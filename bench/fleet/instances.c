@@ -40,6 +40,11 @@ void roster_service_name(uint32_t service, char name[HS_SERVICE_NAME_SIZE])
     snprintf(name, HS_SERVICE_NAME_SIZE, "app-%u", service);
 }
 
+void roster_host_service_name(uint32_t k, char name[HS_SERVICE_NAME_SIZE])
+{
+    snprintf(name, HS_SERVICE_NAME_SIZE, "host-%u", k);
+}
+
 enum track roster_track(const struct roster *r, uint32_t place)
 {
     return r->instance_tags_n == 0 ? TRACK_ANY : place / r->groups_n % 2 ? TRACK_GREEN : TRACK_BLUE;
@@ -83,6 +88,18 @@ static void put_instance(struct hs_field_buffer *b, const struct roster *r, uint
     hs_fields_put(b, "check=service:%s-%.*s", s.name, ID_PART_LEN, m->id.hex);
 }
 
+static void put_host_instance(struct hs_field_buffer *b, uint32_t place, uint32_t k)
+{
+    char name[HS_SERVICE_NAME_SIZE];
+
+    roster_host_service_name(k, name);
+    hs_fields_put(b, "service=%s", name);
+    hs_fields_put(b, "id=%s", name);
+    hs_fields_put(b, "port=%u", FIRST_HOST_SERVICE_PORT + k);
+    hs_fields_put(b, "tag=shard-%u", place % HOST_SHARDS);
+    hs_fields_put(b, "check=service:%s", name);
+}
+
 void roster_define(struct roster *r, uint32_t place)
 {
     struct member *m = &r->members[place];
@@ -91,11 +108,13 @@ void roster_define(struct roster *r, uint32_t place)
     hs_definitions_drop(m->replaced);
     m->replaced = m->definitions;
     m->definitions = NULL;
-    if (!roster_has_definitions(r) || roster_instances_n(r, place) == 0)
+    if (!roster_has_definitions(r) || roster_instances_n(r, place) + r->host_services_n == 0)
         return;
     hs_fields_clear(&fields);
     for (uint32_t k = 0; k < roster_instances_n(r, place); k++)
         put_instance(&fields, r, place, k);
+    for (uint32_t k = 0; k < r->host_services_n; k++)
+        put_host_instance(&fields, place, k);
     HS_ASSERT(!fields.is_full);
     m->definitions = hs_definitions_create(hs_fields_of(&fields));
     HS_ASSERT(m->definitions != NULL);
@@ -119,9 +138,10 @@ uint32_t roster_put_services(const struct roster *r, uint32_t place, char dst[HS
     dst[0] = '\0';
     if (d != NULL) {
         char summary[HS_SERVICES_SIZE];
+        uint16_t first =
+            roster_instances_n(r, place) > 0 ? instance_at(r, place, 0).result : HS_CHECK_PASSED;
         hs_services_put_summary(
-            summary, &(struct hs_services_summary){
-                         .hash = d->hash, .n = d->n, .results = {instance_at(r, place, 0).result}});
+            summary, &(struct hs_services_summary){.hash = d->hash, .n = d->n, .results = {first}});
         return (uint32_t)(stpcpy(dst + 1, summary) - dst) + 1;
     }
     for (uint32_t k = 0; k < roster_instances_n(r, place); k++) {

@@ -15,6 +15,8 @@
 enum {
     SERVICE_SLOTS = 20, /* instances of a service; their SRV records fit into one datagram */
     FIRST_SERVICE_PORT = 8000,
+    FIRST_HOST_SERVICE_PORT = 20000,
+    HOST_SHARDS = 100, /* the different tags of a service that runs on every member */
     ROSTER_CLIENT_PORT = 7100,
     MEMBER_NAME_SIZE = 32,
 };
@@ -48,6 +50,7 @@ struct roster {
     struct member *members; /* by place */
     uint32_t places_n, alive_n;
     uint32_t services_each, instance_tags_n, groups_n;
+    uint32_t host_services_n; /* run on every member, besides services_each */
     uint32_t cluster_name, reap_after_ms;
     struct hs_key_ids keys;
     uint64_t first_version;
@@ -92,7 +95,8 @@ static inline uint32_t roster_service(const struct roster *r, uint32_t place, ui
 /* Whether a plain list cannot describe the instances of a member. */
 static inline bool roster_has_definitions(const struct roster *r)
 {
-    return r->services_each > (r->instance_tags_n > 0 ? 0 : HS_SERVICES_MAX);
+    return r->host_services_n > 0 ||
+           r->services_each > (r->instance_tags_n > 0 ? 0 : HS_SERVICES_MAX);
 }
 
 uint32_t roster_instances_n(const struct roster *r, uint32_t place);
@@ -102,6 +106,7 @@ bool roster_is_passing(const struct roster *r, uint32_t service, uint32_t place)
 /* The slot of the instance that listens on this port. */
 uint32_t roster_slot_of_port(uint32_t port);
 void roster_service_name(uint32_t service, char name[HS_SERVICE_NAME_SIZE]);
+void roster_host_service_name(uint32_t k, char name[HS_SERVICE_NAME_SIZE]);
 /* TRACK_ANY if instances have no tags. */
 enum track roster_track(const struct roster *r, uint32_t place);
 const char *roster_track_tag(enum track track);

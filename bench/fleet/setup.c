@@ -53,6 +53,7 @@ static bool create_members(struct fleet *f)
     f->beat_gap_ns = (beat_ms > SAMPLE_MS ? beat_ms : SAMPLE_MS) * NS_PER_MS;
     hs_prng_seed(&f->prng, f->o->seed + 2);
     r->services_each = f->o->services;
+    r->host_services_n = f->o->host_services;
     r->instance_tags_n = f->o->instance_tags;
     r->cluster_name = f->target.cluster_name;
     r->reap_after_ms =

@@ -23,7 +23,7 @@ class Fleet(BenchCase):
         key, plot = self.key(), self.directory() / "svg"
         node = self.node(HEARSAYD, *FLEET, *key, "--dns-port", "{next}", is_local=True)
         run = self.measure(node.target, *CHURN, *key, "--kill", 33, "--plot", plot,
-                           "--services", 20, "--instance-tags", 3)
+                           "--services", 20, "--instance-tags", 3, "--host-services", 2)
         self.assertGreater(run["definitions_sent"], 20)
         self.assertEqual((run["members"], run["wrong_answers"], run["unsent"]), (201, 0, 0))
         self.assertGreater(run["killed"], 50)
