@@ -35,10 +35,8 @@ static void section_server(struct hs_buffer *out, struct call *c)
     hs_buffer_printf(out, "hearsay_build:%s\r\n", hs_build_version);
 }
 
-static void section_clients(struct hs_buffer *out, struct call *c)
+static void section_clients(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
-    uint64_t counts[HS_COMMANDS_COUNTERS];
-    hs_commands_counters(c->a, counts);
     hs_buffer_printf(out,
                      "connected_clients:%" PRIu64 "\r\ncluster_connections:%u\r\nmaxclients:%u\r\n"
                      "blocked_clients:0\r\n",
@@ -72,10 +70,8 @@ static void put_bytes(struct hs_buffer *out, const char *name, uint64_t bytes)
                      n, units[i]);
 }
 
-static void section_memory(struct hs_buffer *out, struct call *c)
+static void section_memory(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
-    uint64_t counts[HS_COMMANDS_COUNTERS];
-    hs_commands_counters(c->a, counts);
     put_bytes(out, "used_memory", counts[HS_COMMANDS_RSS]);
     put_bytes(out, "used_memory_rss", counts[HS_COMMANDS_RSS]);
     put_bytes(out, "used_memory_peak", counts[HS_COMMANDS_RSS_PEAK]);
@@ -100,11 +96,9 @@ static void section_persistence(struct hs_buffer *out, struct call *c)
                      v->save_failures, v->save_error);
 }
 
-static void section_stats(struct hs_buffer *out, struct call *c)
+static void section_stats(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
-    uint64_t counts[HS_COMMANDS_COUNTERS];
     double commands_s, bytes_in_s;
-    hs_commands_counters(c->a, counts);
     commands_rates(c->a, counts, &commands_s, &bytes_in_s);
     hs_buffer_printf(out,
                      "instantaneous_ops_per_sec:%.0f\r\ninstantaneous_input_kbps:%.2f\r\n"
@@ -128,11 +122,10 @@ static void section_stats(struct hs_buffer *out, struct call *c)
                          hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
 }
 
-static void section_cpu(struct hs_buffer *out, struct call *c)
+static void section_cpu(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
     const uint64_t second = 1000000;
-    uint64_t counts[HS_COMMANDS_COUNTERS];
-    hs_commands_counters(c->a, counts);
+    (void)c;
     uint64_t sys = counts[HS_COMMANDS_CPU_SYS_US], user = counts[HS_COMMANDS_CPU_USER_US];
     hs_buffer_printf(out,
                      "used_cpu_sys:%" PRIu64 ".%06" PRIu64 "\r\nused_cpu_user:%" PRIu64
@@ -165,7 +158,7 @@ static void section_cluster(struct hs_buffer *out, struct call *c)
 
 /* What every module counts, each under its module's name. "_now" and "_max" values
  * are gauges, the others only grow. */
-static void section_hearsay(struct hs_buffer *out, struct call *c)
+static void section_hearsay(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
     const struct hs_published *v = c->view;
     const char *const *names;
@@ -183,8 +176,6 @@ static void section_hearsay(struct hs_buffer *out, struct call *c)
     for (uint32_t i = 0; i < hs_events_counters_n(); i++)
         hs_buffer_printf(out, "watch_%s:%" PRIu64 "\r\n", hs_events_counter_name(i),
                          hs_events_counter(c->a->conf.watch, i));
-    uint64_t counts[HS_COMMANDS_COUNTERS];
-    hs_commands_counters(c->a, counts);
     for (int i = HS_COMMANDS_RENDERS; i <= HS_COMMANDS_SUBSCRIPTIONS_REFUSED; i++)
         hs_buffer_printf(out, "%s:%" PRIu64 "\r\n",
                          hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
@@ -194,21 +185,23 @@ static const struct {
     const char *name, *title;
     void (*put)(struct hs_buffer *out, struct call *c);
     bool on_demand; /* not part of a plain INFO */
+    /* In place of `put`. Counting takes system calls, so the sections share one count. */
+    void (*put_counts)(struct hs_buffer *out, struct call *c, const uint64_t *counts);
 } sections[] = {
-    {"server", "Server", section_server, false},
-    {"clients", "Clients", section_clients, false},
-    {"memory", "Memory", section_memory, false},
-    {"persistence", "Persistence", section_persistence, false},
-    {"stats", "Stats", section_stats, false},
-    {"replication", "Replication", commands_info_replication, false},
-    {"cpu", "CPU", section_cpu, false},
-    {"modules", "Modules", section_empty, false},
-    {"commandstats", "Commandstats", commands_info_commandstats, true},
-    {"latencystats", "Latencystats", commands_info_latencystats, true},
-    {"errorstats", "Errorstats", section_errorstats, false},
-    {"cluster", "Cluster", section_cluster, false},
-    {"keyspace", "Keyspace", section_empty, false},
-    {"hearsay", "Hearsay", section_hearsay, true},
+    {"server", "Server", section_server, false, NULL},
+    {"clients", "Clients", NULL, false, section_clients},
+    {"memory", "Memory", NULL, false, section_memory},
+    {"persistence", "Persistence", section_persistence, false, NULL},
+    {"stats", "Stats", NULL, false, section_stats},
+    {"replication", "Replication", commands_info_replication, false, NULL},
+    {"cpu", "CPU", NULL, false, section_cpu},
+    {"modules", "Modules", section_empty, false, NULL},
+    {"commandstats", "Commandstats", commands_info_commandstats, true, NULL},
+    {"latencystats", "Latencystats", commands_info_latencystats, true, NULL},
+    {"errorstats", "Errorstats", section_errorstats, false, NULL},
+    {"cluster", "Cluster", section_cluster, false, NULL},
+    {"keyspace", "Keyspace", section_empty, false, NULL},
+    {"hearsay", "Hearsay", NULL, true, section_hearsay},
 };
 
 static bool is_wanted(const struct call *c, size_t section)
@@ -224,11 +217,20 @@ static bool is_wanted(const struct call *c, size_t section)
 
 void commands_info_text(struct hs_buffer *out, struct call *c)
 {
+    uint64_t counts[HS_COMMANDS_COUNTERS];
+    bool has_counts = false;
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
         if (!is_wanted(c, i))
             continue;
         hs_buffer_printf(out, "%s# %s\r\n", out->n > 0 ? "\r\n" : "", sections[i].title);
-        sections[i].put(out, c);
+        if (sections[i].put != NULL) {
+            sections[i].put(out, c);
+            continue;
+        }
+        if (!has_counts)
+            hs_commands_counters(c->a, counts);
+        has_counts = true;
+        sections[i].put_counts(out, c, counts);
     }
 }
 
