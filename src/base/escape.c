@@ -16,6 +16,8 @@ static uint32_t code_point(const char *s, size_t len)
 
 size_t hs_printable_len(const char *s, size_t n)
 {
+    if (n > 0 && s[0] >= ' ' && s[0] <= '~')
+        return 1;
     size_t len = hs_utf8_len(s, n);
     if (len == 0)
         return 0;

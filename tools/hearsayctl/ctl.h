@@ -104,6 +104,9 @@ void server_require_success(const struct server *s, const struct hs_reply *reply
 bool reply_is_unknown_command(const struct hs_reply *reply);
 /* The value of a key in a RESP2 map; nil if the key is absent. */
 struct hs_reply reply_field(struct hs_reply map, const char *key);
+/* Like reply_field() for each of the n keys. Takes one pass, so it suits the rows of a long list.
+ */
+void reply_fields(struct hs_reply map, const char *const *keys, size_t n, struct hs_reply *values);
 /* Copies as much of the text as fits. */
 void reply_copy(const struct hs_reply *reply, char *to, size_t size);
 /* Arguments for "%.*s". */

@@ -3,6 +3,7 @@
 #include "standing.h"
 
 #include "hearsay/buffer.h"
+#include "hearsay/definitions.h"
 #include "hearsay/tags.h"
 
 #include <stdlib.h>
@@ -48,17 +49,13 @@ static int by_address(const void *a, const void *b)
     return strverscmp(((const struct member *)a)->address, ((const struct member *)b)->address);
 }
 
-void member_json(struct hs_reply reply, const char *const *fields, size_t fields_n)
+void pairs_json(const char *key, struct hs_reply map)
 {
-    struct hs_reply tags = reply_field(reply, "tags"), key, value;
     char name[HS_TAGS_SIZE];
-    for (size_t i = 0; i < fields_n; i++) {
-        value = reply_field(reply, fields[i]);
-        json_text(fields[i], value.text, value.n);
-    }
-    json_open("tags", '{');
-    while (hs_reply_shift(&tags, &key) && hs_reply_shift(&tags, &value)) {
-        reply_copy(&key, name, sizeof(name));
+    _Static_assert((int)HS_TAGS_SIZE >= HS_INSTANCE_ID_SIZE, "the keys of metadata fit too");
+    json_open(key, '{');
+    for (struct hs_reply k, value; hs_reply_shift(&map, &k) && hs_reply_shift(&map, &value);) {
+        reply_copy(&k, name, sizeof(name));
         json_text(name, value.text, value.n);
     }
     json_close('}');
@@ -82,6 +79,15 @@ static void print_self_report(struct hs_reply member)
         json_bool("drained", true);
         json_text("drain_reason", drained.text, drained.n);
     }
+}
+
+void member_json(struct hs_reply reply, const char *const *fields, size_t fields_n)
+{
+    for (size_t i = 0; i < fields_n; i++) {
+        struct hs_reply value = reply_field(reply, fields[i]);
+        json_text(fields[i], value.text, value.n);
+    }
+    pairs_json("tags", reply_field(reply, "tags"));
 }
 
 static void print_json(const struct member *m)

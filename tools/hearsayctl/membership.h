@@ -15,13 +15,14 @@ enum exit_status run_service_watch(const struct options *o);
 
 /* members.c. Writes these text fields of a reply, and then its tags, into the open JSON object. */
 void member_json(struct hs_reply reply, const char *const *fields, size_t fields_n);
+/* Writes a map of texts as an object. */
+void pairs_json(const char *key, struct hs_reply map);
 /* services.c. Writes HEARSAY SERVICES with the user's name and filters, and leaves room for two
  * more words. Returns the number of words. */
 enum { SERVICES_WORDS_MAX = 3 + 2 * FILTERS_MAX + 2 + 2 + 1 + 2 };
 size_t services_request(const struct options *o, const char *words[SERVICES_WORDS_MAX]);
-/* For one element of the reply to HEARSAY SERVICES. */
-bool instance_is_passing(struct hs_reply instance);
-void instance_json(struct hs_reply instance);
+/* Writes an array with those instances of that command's reply that should get traffic. */
+void services_chosen_json(struct hs_reply list);
 
 /* tag.c. Splits KEY=VALUE into a key, which the caller frees, and the value. */
 char *tag_split(const char *word, const char **value);

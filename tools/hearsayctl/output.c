@@ -69,7 +69,7 @@ static void end_screen(void)
         printf("... %zu more line%s", screen.hidden_n, plural(screen.hidden_n));
 }
 
-static void put(enum colour colour, const char *text)
+void say_as_is(enum colour colour, const char *text)
 {
     static const char *const codes[] = {
         [BOLD] = "1", [GREEN] = "32", [YELLOW] = "33", [RED] = "31"};
@@ -89,7 +89,7 @@ void say(enum colour colour, const char *fmt, ...)
     va_start(ap, fmt);
     format(text, fmt, ap);
     va_end(ap);
-    put(colour, text);
+    say_as_is(colour, text);
 }
 
 void say_line(enum colour colour, const char *fmt, ...)
@@ -99,7 +99,7 @@ void say_line(enum colour colour, const char *fmt, ...)
     va_start(ap, fmt);
     format(text, fmt, ap);
     va_end(ap);
-    put(colour, text);
+    say_as_is(colour, text);
     say_end();
 }
 

@@ -5,6 +5,8 @@
 #ifndef HEARSAYCTL_OUTPUT_H
 #define HEARSAYCTL_OUTPUT_H
 
+#include "hearsay/buffer.h"
+
 #include "json.h"
 #include "progress.h"
 
@@ -23,6 +25,8 @@ bool output_is_json(void);
 /* Text on standard output, at most 2 KiB a call. say_line() ends the line. */
 void say(enum colour colour, const char *fmt, ...) PRINTF(2);
 void say_line(enum colour colour, const char *fmt, ...) PRINTF(2);
+/* For text that is printable already. */
+void say_as_is(enum colour colour, const char *text);
 void say_end(void);
 /* Clears a terminal, and leaves out the text that would scroll it. Elsewhere, prints an empty line.
  */
@@ -45,11 +49,14 @@ enum { TABLE_COLUMNS_MAX = 12 };
 struct table {
     struct cell *cells;
     size_t cells_n, cells_max, columns;
+    struct hs_buffer texts; /* of all cells, each with its NUL */
 };
 
 /* The first row is the heading. A column whose other cells are all empty is left out. */
 void table_init(struct table *t, const char *const *headings, size_t columns);
 void table_add(struct table *t, enum colour colour, const char *fmt, ...) PRINTF(3);
+/* The same for n bytes as they are. */
+void table_add_text(struct table *t, enum colour colour, const char *text, size_t n);
 /* Prints and frees the table. */
 void table_print(struct table *t);
 

@@ -182,18 +182,34 @@ struct hs_reply server_call(struct server *s, const char *const *words, size_t w
     return reply;
 }
 
-struct hs_reply reply_field(struct hs_reply map, const char *key)
+void reply_fields(struct hs_reply map, const char *const *keys, size_t n, struct hs_reply *values)
 {
     struct hs_reply name, value;
-    while (hs_reply_shift(&map, &name) && hs_reply_shift(&map, &value))
-        if (hs_reply_equals(&name, key))
-            return value;
-    return (struct hs_reply){.type = HS_REPLY_NIL, .text = ""};
+    for (size_t i = 0; i < n; i++)
+        values[i] = (struct hs_reply){.type = HS_REPLY_NIL, .text = ""};
+    /* The keys before `first` are found. Keys in the order of the reply need one comparison. */
+    for (size_t first = 0;
+         first < n && hs_reply_shift(&map, &name) && hs_reply_shift(&map, &value);) {
+        size_t i = first;
+        while (i < n && !hs_reply_equals(&name, keys[i]))
+            i++;
+        if (i < n)
+            values[i] = value;
+        first += i == first;
+    }
+}
+
+struct hs_reply reply_field(struct hs_reply map, const char *key)
+{
+    struct hs_reply value;
+    reply_fields(map, &key, 1, &value);
+    return value;
 }
 
 void reply_copy(const struct hs_reply *reply, char *to, size_t size)
 {
-    snprintf(to, size, "%.*s", REPLY_TEXT(*reply));
+    struct hs_buffer b = hs_buffer_fixed(to, size);
+    hs_buffer_put(&b, reply->text, reply->n);
 }
 
 void sleep_ms(int ms)

@@ -13,8 +13,7 @@
 
 enum {
     INTERVAL_MS = 100,
-    POLL_BYTES_PER_MS = 512, /* a long list is fetched less often */
-    RETRY_MIN_MS = 1000,     /* after a failed run; doubles with each further failure */
+    RETRY_MIN_MS = 1000, /* after a failed run; doubles with each further failure */
     RETRY_MAX_MS = 32000,
 };
 
@@ -49,11 +48,7 @@ static bool ask(struct watcher *w, struct hs_reply *list)
 static char *render(struct hs_reply list)
 {
     json_capture();
-    json_open(NULL, '[');
-    for (struct hs_reply instance; hs_reply_shift(&list, &instance);)
-        if (instance_is_passing(instance) && reply_field(instance, "other-zone").number == 0)
-            instance_json(instance);
-    json_close(']');
+    services_chosen_json(list);
     return json_captured();
 }
 
@@ -99,6 +94,6 @@ enum exit_status run_service_watch(const struct options *o)
         if (is_new)
             hs_free(w.last);
         w.last = input;
-        sleep_ms(INTERVAL_MS + (is_new ? (int)(strlen(input) / POLL_BYTES_PER_MS) : 0));
+        sleep_ms(INTERVAL_MS);
     }
 }

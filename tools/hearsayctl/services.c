@@ -11,98 +11,130 @@
 
 enum { LONG_LIST_MS = 30000 }; /* the list of a large fleet has over 100 MiB */
 
-bool instance_is_passing(struct hs_reply instance)
+/* The fields of an instance, in the order of the reply. */
+enum {
+    SERVICE,
+    MEMBER,
+    ID,
+    ADDRESS,
+    PORT,
+    STATE,
+    ERROR,
+    TAGS,
+    INSTANCE,
+    SERVICE_TAGS,
+    META,
+    REASON,
+    OTHER_ZONE,
+    FIELDS
+};
+static const char *const keys[FIELDS] = {
+    "service", "member",   "id",           "address", "port",   "state",     "error",
+    "tags",    "instance", "service_tags", "meta",    "reason", "other-zone"};
+
+/* False at the end of the list. */
+static bool shift_instance(struct hs_reply *list, struct hs_reply f[FIELDS])
 {
-    struct hs_reply state = reply_field(instance, "state");
-    return hs_reply_equals(&state, "passing");
+    struct hs_reply instance;
+    if (!hs_reply_shift(list, &instance))
+        return false;
+    reply_fields(instance, keys, FIELDS, f);
+    return true;
 }
 
-static void definition_json(struct hs_reply instance)
+static void fields_json(const struct hs_reply *f)
 {
-    struct hs_reply id = reply_field(instance, "instance"), meta = reply_field(instance, "meta");
-    struct hs_reply tags = reply_field(instance, "service_tags"), key, value;
-    char name[HS_INSTANCE_ID_SIZE];
-    json_text("instance", id.text, id.n);
+    struct hs_reply tags = f[SERVICE_TAGS], tag;
+    for (int i = SERVICE; i <= ERROR; i++)
+        if (i != PORT)
+            json_text(keys[i], f[i].text, f[i].n);
+    pairs_json("tags", f[TAGS]);
+    json_number("port", f[PORT].number);
+    json_text("instance", f[INSTANCE].text, f[INSTANCE].n);
     json_open("service_tags", '[');
-    while (hs_reply_shift(&tags, &value))
-        json_text(NULL, value.text, value.n);
+    while (hs_reply_shift(&tags, &tag))
+        json_text(NULL, tag.text, tag.n);
     json_close(']');
-    json_open("meta", '{');
-    while (hs_reply_shift(&meta, &key) && hs_reply_shift(&meta, &value)) {
-        reply_copy(&key, name, sizeof(name));
-        json_text(name, value.text, value.n);
+    pairs_json("meta", f[META]);
+}
+
+void services_chosen_json(struct hs_reply list)
+{
+    json_open(NULL, '[');
+    for (struct hs_reply f[FIELDS]; shift_instance(&list, f);) {
+        if (!hs_reply_equals(&f[STATE], "passing") || f[OTHER_ZONE].number != 0)
+            continue;
+        json_open(NULL, '{');
+        fields_json(f);
+        json_close('}');
     }
-    json_close('}');
+    json_close(']');
+}
+
+static void json_instances(struct hs_reply list)
+{
+    json_open("instances", '[');
+    for (struct hs_reply f[FIELDS]; shift_instance(&list, f);) {
+        json_open(NULL, '{');
+        fields_json(f);
+        if (f[REASON].n > 0)
+            json_text("reason", f[REASON].text, f[REASON].n);
+        json_close('}');
+    }
+    json_close(']');
 }
 
 /* Whether an instance has tags, or an ID other than its name. */
 static bool needs_details(struct hs_reply list)
 {
-    char name[HS_SERVICE_NAME_SIZE];
-    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
-        struct hs_reply id = reply_field(instance, "instance");
-        struct hs_reply service = reply_field(instance, "service");
-        reply_copy(&service, name, sizeof(name));
-        if (reply_field(instance, "service_tags").number > 0 || !hs_reply_equals(&id, name))
+    for (struct hs_reply f[FIELDS]; shift_instance(&list, f);)
+        if (f[SERVICE_TAGS].number > 0 || f[INSTANCE].n != f[SERVICE].n ||
+            memcmp(f[INSTANCE].text, f[SERVICE].text, f[SERVICE].n) != 0)
             return true;
-    }
     return false;
 }
 
 /* The JSON output has the tags whole. */
-static void add_details(struct table *t, struct hs_reply instance)
+static void add_tags(struct table *t, struct hs_reply tags)
 {
     enum { TAGS_SHOWN = 60 };
-    struct hs_reply id = reply_field(instance, "instance");
-    struct hs_reply tags = reply_field(instance, "service_tags"), tag;
-    char text[TAGS_SHOWN + 1] = "";
-    size_t n = 0;
-    while (n < sizeof(text) && hs_reply_shift(&tags, &tag)) {
-        const char *quote = memchr(tag.text, ',', tag.n) != NULL ? "\"" : "";
-        n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%s%.*s%s", n > 0 ? "," : "", quote,
-                              REPLY_TEXT(tag), quote);
+    char text[TAGS_SHOWN + sizeof("...")];
+    struct hs_buffer b = hs_buffer_fixed(text, TAGS_SHOWN + 1);
+    for (struct hs_reply tag; !b.failed && hs_reply_shift(&tags, &tag);) {
+        size_t quotes_n = memchr(tag.text, ',', tag.n) != NULL;
+        hs_buffer_put(&b, ",", b.n > 0);
+        hs_buffer_put(&b, "\"", quotes_n);
+        hs_buffer_put(&b, tag.text, tag.n);
+        hs_buffer_put(&b, "\"", quotes_n);
     }
-    hs_make_printable(text);
-    table_add(t, PLAIN, "%.*s", REPLY_TEXT(id));
-    table_add(t, PLAIN, "%s%s", text, n < sizeof(text) ? "" : "...");
+    memcpy(text + b.n, "...", sizeof("..."));
+    table_add_text(t, PLAIN, text, b.failed ? sizeof(text) - 1 : b.n);
 }
 
-static void fields_json(struct hs_reply instance)
+static void add_or_dash(struct table *t, struct hs_reply field)
 {
-    member_json(instance, WORDS("service", "member", "id", "address", "state", "error"));
-    json_number("port", reply_field(instance, "port").number);
-    definition_json(instance);
+    table_add_text(t, PLAIN, field.n > 0 ? field.text : "-", field.n > 0 ? field.n : 1);
 }
 
-void instance_json(struct hs_reply instance)
+static void add_row(struct table *t, const struct hs_reply *f, bool has_details)
 {
-    json_open(NULL, '{');
-    fields_json(instance);
-    json_close('}');
-}
-
-static void add_row(struct table *t, struct hs_reply instance)
-{
-    struct hs_reply service = reply_field(instance, "service"), id = reply_field(instance, "id");
-    struct hs_reply name = reply_field(instance, "member"), ip = reply_field(instance, "address");
-    struct hs_reply state = reply_field(instance, "state"), error = reply_field(instance, "error");
-    enum colour colour = hs_reply_equals(&state, "drained") ? YELLOW : RED;
-    table_add(t, PLAIN, "%.*s", REPLY_TEXT(service));
-    table_add(t, PLAIN, "%.*s", id.n < SHORT_ID ? (int)id.n : SHORT_ID, id.text);
-    table_add(t, PLAIN, "%.*s%s", REPLY_TEXT(name), name.n == 0 ? "-" : "");
-    table_add(t, PLAIN, "%.*s%s", REPLY_TEXT(ip), ip.n == 0 ? "-" : "");
-    table_add(t, PLAIN, "%" PRId64, reply_field(instance, "port").number);
-    table_add(t, instance_is_passing(instance) ? GREEN : colour, "%.*s", REPLY_TEXT(state));
-    table_add(t, PLAIN, "%.*s", REPLY_TEXT(error));
-}
-
-/* The column is left out while all instances are ready. */
-static void add_reason(struct table *t, struct hs_reply instance)
-{
-    struct hs_reply reason = reply_field(instance, "reason");
-    if (hs_reply_equals(&reason, hs_reason_name(HS_REASON_READY)))
-        reason.n = 0;
-    table_add(t, PLAIN, "%.*s", REPLY_TEXT(reason));
+    enum colour colour = hs_reply_equals(&f[STATE], "passing")   ? GREEN
+                         : hs_reply_equals(&f[STATE], "drained") ? YELLOW
+                                                                 : RED;
+    bool is_ready = hs_reply_equals(&f[REASON], hs_reason_name(HS_REASON_READY));
+    table_add_text(t, PLAIN, f[SERVICE].text, f[SERVICE].n);
+    table_add_text(t, PLAIN, f[ID].text, f[ID].n < SHORT_ID ? f[ID].n : SHORT_ID);
+    add_or_dash(t, f[MEMBER]);
+    add_or_dash(t, f[ADDRESS]);
+    table_add_text(t, PLAIN, f[PORT].text, f[PORT].n);
+    table_add_text(t, colour, f[STATE].text, f[STATE].n);
+    table_add_text(t, PLAIN, f[ERROR].text, f[ERROR].n);
+    if (has_details) {
+        table_add_text(t, PLAIN, f[INSTANCE].text, f[INSTANCE].n);
+        add_tags(t, f[SERVICE_TAGS]);
+    }
+    /* The column is left out while all instances are ready. */
+    table_add_text(t, PLAIN, f[REASON].text, is_ready ? 0 : f[REASON].n);
 }
 
 static void print_instances(struct hs_reply list)
@@ -113,27 +145,9 @@ static void print_instances(struct hs_reply list)
         table_init(&t, WORDS(COLUMNS, "INSTANCE", "TAGS", "REASON"));
     else
         table_init(&t, WORDS(COLUMNS, "REASON"));
-    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
-        add_row(&t, instance);
-        if (has_details)
-            add_details(&t, instance);
-        add_reason(&t, instance);
-    }
+    for (struct hs_reply f[FIELDS]; shift_instance(&list, f);)
+        add_row(&t, f, has_details);
     table_print(&t);
-}
-
-static void json_instances(struct hs_reply list)
-{
-    json_open("instances", '[');
-    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
-        struct hs_reply reason = reply_field(instance, "reason");
-        json_open(NULL, '{');
-        fields_json(instance);
-        if (reason.n > 0)
-            json_text("reason", reason.text, reason.n);
-        json_close('}');
-    }
-    json_close(']');
 }
 
 /* ---- the summary ---- */

@@ -11,7 +11,7 @@
 enum { GAP = 2 };
 
 struct cell {
-    char *text;
+    size_t off; /* in table.texts */
     enum colour colour;
     int width; /* in characters */
 };
@@ -24,39 +24,56 @@ void table_init(struct table *t, const char *const *headings, size_t columns)
         table_add(t, BOLD, "%s", headings[i]);
 }
 
-void table_add(struct table *t, enum colour colour, const char *fmt, ...)
+/* The cell's text is what follows `off` in the buffer. */
+static void add_cell(struct table *t, enum colour colour, size_t off)
 {
-    char *text;
-    va_list ap;
-    va_start(ap, fmt);
-    int written = vasprintf(&text, fmt, ap);
-    va_end(ap);
-    if (written < 0)
-        die(EXIT_CANNOT_ASK, "out of memory");
     if (t->cells_n == t->cells_max) {
         t->cells_max = t->cells_max * 2 + 64;
         t->cells = realloc(t->cells, t->cells_max * sizeof(*t->cells));
-        if (t->cells == NULL)
-            die(EXIT_CANNOT_ASK, "out of memory");
     }
-    size_t n = strlen(text);
-    struct cell cell = {.text = text, .colour = colour};
-    for (size_t i = 0; i < n; cell.width++) {
-        size_t len = hs_printable_len(text + i, n - i);
-        i += len > 0 ? len : 1;
-    }
+    hs_buffer_put(&t->texts, "", 1);
+    if (t->cells == NULL || t->texts.failed)
+        die(EXIT_CANNOT_ASK, "out of memory");
+    struct cell cell = {.off = off, .colour = colour};
+    hs_make_printable(t->texts.p + off);
+    for (const char *p = t->texts.p + off; *p != '\0'; p++)
+        cell.width += (*p & 0xc0) != 0x80; /* no continuation byte of UTF-8 */
     t->cells[t->cells_n++] = cell;
 }
 
-static void print_row(const struct cell *row, const int *widths, size_t columns)
+void table_add(struct table *t, enum colour colour, const char *fmt, ...)
+{
+    size_t off = t->texts.n;
+    va_list ap;
+    va_start(ap, fmt);
+    hs_buffer_vprintf(&t->texts, fmt, ap);
+    va_end(ap);
+    add_cell(t, colour, off);
+}
+
+void table_add_text(struct table *t, enum colour colour, const char *text, size_t n)
+{
+    size_t off = t->texts.n;
+    hs_buffer_put(&t->texts, text, n);
+    add_cell(t, colour, off);
+}
+
+static void print_padding(int n)
+{
+    static const char spaces[] = "                                ";
+    for (int max = sizeof(spaces) - 1; n > 0; n -= max)
+        say_as_is(PLAIN, spaces + (n < max ? max - n : 0));
+}
+
+static void print_row(const struct table *t, const struct cell *row, const int *widths)
 {
     int padding = 0; /* written only before more text, so that no line ends in spaces */
-    for (size_t i = 0; i < columns; i++) {
+    for (size_t i = 0; i < t->columns; i++) {
         if (widths[i] == 0)
             continue;
         if (row[i].width > 0) {
-            say(PLAIN, "%*s", padding, "");
-            say(row[i].colour, "%s", row[i].text);
+            print_padding(padding);
+            say_as_is(row[i].colour, t->texts.p + row[i].off);
             padding = 0;
         }
         padding += widths[i] - row[i].width + GAP;
@@ -74,8 +91,7 @@ void table_print(struct table *t)
             *width = t->cells[i].width;
     }
     for (size_t i = 0; i < t->cells_n; i += t->columns)
-        print_row(t->cells + i, widths, t->columns);
-    for (size_t i = 0; i < t->cells_n; i++)
-        free(t->cells[i].text);
+        print_row(t, t->cells + i, widths);
+    hs_buffer_free(&t->texts);
     free(t->cells);
 }

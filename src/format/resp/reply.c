@@ -51,15 +51,18 @@ void hs_reply_add(struct hs_reply_reader *r, size_t n)
 
 static struct hs_reply decode(const char *p, size_t n, bool is_cut)
 {
-    const char *cr = memchr(p, '\r', n);
-    size_t line = cr != NULL ? (size_t)(cr - p) : n;
+    size_t line = 0;
+    while (line < n && p[line] != '\r')
+        line++;
     struct hs_reply v = {
         .type = (enum hs_reply_type)p[0], .text = p + 1, .n = line - 1, .is_cut = is_cut};
     if (v.type == HS_REPLY_SIMPLE || v.type == HS_REPLY_ERROR)
         return v;
-    char digits[24] = ""; /* the input is not NUL-terminated */
-    memcpy(digits, v.text, v.n < sizeof(digits) ? v.n : sizeof(digits) - 1);
-    v.number = strtoll(digits, NULL, 10);
+    bool is_negative = v.n > 0 && v.text[0] == '-';
+    uint64_t number = 0;
+    for (size_t i = is_negative; i < v.n; i++)
+        number = 10 * number + (uint64_t)(v.text[i] - '0');
+    v.number = (int64_t)(is_negative ? 0 - number : number);
     if (v.type == HS_REPLY_INTEGER)
         return v;
     v.text = p + line + 2;

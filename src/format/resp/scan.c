@@ -1,7 +1,10 @@
 /* scan.c - finds where a RESP2 reply ends, however its bytes are split.
  *
- * A byte-wise state machine, except that the body of a bulk string is skipped by its length. */
+ * A byte-wise state machine, except that the body of a bulk string is skipped by its length.
+ * Short bulk strings make up most replies, so one that has arrived whole takes a single step. */
 #include "hearsay/resp.h"
+
+#include <string.h>
 
 enum state {
     IDLE,      /* between replies */
@@ -15,6 +18,12 @@ enum state {
     VALUE_LF,  /* after the last CR of a value */
     INVALID,
 };
+
+static void begin_reply(struct hs_reply_scan *s)
+{
+    s->len = 0;
+    s->values = 1;
+}
 
 static enum state begin_value(struct hs_reply_scan *s, char type)
 {
@@ -59,8 +68,7 @@ static enum state step(struct hs_reply_scan *s, char c)
 {
     switch ((enum state)s->state) {
     case IDLE:
-        s->len = 0;
-        s->values = 1;
+        begin_reply(s);
         return begin_value(s, c);
     case TYPE:
         return begin_value(s, c);
@@ -87,15 +95,35 @@ static enum state step(struct hs_reply_scan *s, char c)
     return INVALID;
 }
 
+/* The size of the valid bulk string of up to 99 bytes at p, or else 0. */
+static size_t short_bulk_size(const char *p, size_t n)
+{
+    size_t at = 1, len = 0;
+    if (n < sizeof("$0\r\n\r\n") - 1 || p[0] != '$')
+        return 0;
+    for (; at <= 2 && p[at] >= '0' && p[at] <= '9'; at++)
+        len = 10 * len + (size_t)(p[at] - '0');
+    size_t size = at + 2 + len + 2;
+    bool is_valid = at > 1 && size <= n && memcmp(p + at, "\r\n", 2) == 0 &&
+                    memcmp(p + size - 2, "\r\n", 2) == 0;
+    return is_valid ? size : 0;
+}
+
 enum hs_reply_status hs_reply_scan(struct hs_reply_scan *s, const char *p, size_t n, size_t *used)
 {
     *used = 0;
     while (*used < n && s->state != INVALID) {
-        size_t taken = 1;
-        if (s->state == BODY && s->number > 0) {
+        size_t taken = s->state <= TYPE ? short_bulk_size(p + *used, n - *used) : 0;
+        if (taken > 0) {
+            if (s->state == IDLE)
+                begin_reply(s);
+            s->values--;
+            s->state = (uint8_t)end_value(s);
+        } else if (s->state == BODY && s->number > 0) {
             taken = s->number < n - *used ? (size_t)s->number : n - *used;
             s->number -= taken;
         } else {
+            taken = 1;
             s->state = (uint8_t)step(s, p[*used]);
         }
         *used += taken;
