@@ -62,8 +62,20 @@ void hs_resp_int(struct hs_resp_sink *s, int64_t v)
     put_head(s, ':', v);
 }
 
+/* Most strings are short, and a call of the sink costs more than a second copy of such a string. */
 void hs_resp_bulk(struct hs_resp_sink *s, const void *p, size_t n)
 {
+    enum { SHORT_MAX = 99 };
+    char whole[sizeof("$99\r\n\r\n") + SHORT_MAX], *at = whole;
+    if (n > 0 && n <= SHORT_MAX) {
+        *at++ = '$';
+        if (n >= 10)
+            *at++ = (char)('0' + n / 10);
+        *at++ = (char)('0' + n % 10);
+        at = mempcpy(mempcpy(mempcpy(at, "\r\n", 2), p, n), "\r\n", 2);
+        put(s, whole, (size_t)(at - whole));
+        return;
+    }
     put_head(s, '$', (int64_t)n);
     if (n > 0)
         put(s, p, n);
