@@ -12,6 +12,8 @@
 #include "hearsay/definitions.h"
 #include "hearsay/topo.h"
 
+#include <string.h>
+
 /* The error while hs_topo.has_list is false. */
 #define HS_CATALOG_NO_LIST "this node does not have the cluster's member list yet"
 
@@ -90,6 +92,8 @@ struct hs_alerts {
     uint16_t warning_n, critical_n;
 };
 
+enum { HS_TAG_DIGESTS = 2048 }; /* a change of a member with 16 instances touches 1 in 40 */
+
 struct hs_catalog {
     uint64_t version; /* the serial of the topology in which a service last changed or ended */
     uint64_t flips_n; /* how often reserve instances have begun or ceased to count as passing */
@@ -100,7 +104,16 @@ struct hs_catalog {
     uint64_t definitions_digest; /* the sum over all services */
     struct hs_alerts *alerts;    /* for each node, if the catalog has names */
     uint32_t alerts_max;
+    /* Each is the sum of the digests of the instances with certain tags. */
+    uint32_t tag_digests[HS_TAG_DIGESTS];
 };
+
+/* The element of tag_digests that covers a service's instances with that tag key. */
+static inline size_t hs_tag_digest_ix(const char *lower_case_service, uint64_t tag_key)
+{
+    return hs_wire_mix(hs_hash(lower_case_service, strlen(lower_case_service)), tag_key) %
+           HS_TAG_DIGESTS;
+}
 
 /* Continues a hash. For long texts, this is many times faster than hs_hash(). */
 uint64_t hs_catalog_hash(uint64_t hash, const char *p, size_t n);

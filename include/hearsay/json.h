@@ -26,6 +26,25 @@ void hs_json_bool(struct hs_buffer *out, const char *key, bool value);
 
 /* Begins a value that the caller then writes into the buffer, such as a formatted number. */
 void hs_json_key(struct hs_buffer *out, const char *key);
+
+/* Whether the next value needs a comma before it. */
+static inline bool hs_json_is_comma_due(const struct hs_buffer *out)
+{
+    static const bool begins_value[256] = {
+        [':'] = true, ['{'] = true, ['['] = true, [','] = true, ['\n'] = true, [' '] = true};
+    return out->n > 0 && !begins_value[(uint8_t)out->p[out->n - 1]];
+}
+
+/* hs_json_key() for a key that needs no escape. A constant key costs only a few stores. */
+static inline void hs_json_plain_key(struct hs_buffer *out, const char *key)
+{
+    if (hs_json_is_comma_due(out))
+        hs_buffer_puts(out, ",");
+    hs_buffer_puts(out, "\"");
+    hs_buffer_puts(out, key);
+    hs_buffer_puts(out, "\":");
+}
+
 /* Like hs_json_text() without a key, but leaves '<', '>' and '&', for JSON outside HTML. */
 void hs_json_plain_text(struct hs_buffer *out, const char *s, size_t n);
 

@@ -6,16 +6,9 @@ static void put_char(struct hs_buffer *out, char c)
     hs_buffer_put(out, &c, 1);
 }
 
-static bool is_comma_due(const struct hs_buffer *out)
-{
-    static const bool begins_value[256] = {
-        [':'] = true, ['{'] = true, ['['] = true, [','] = true, ['\n'] = true, [' '] = true};
-    return out->n > 0 && !begins_value[(uint8_t)out->p[out->n - 1]];
-}
-
 static void separate(struct hs_buffer *out)
 {
-    if (is_comma_due(out))
+    if (hs_json_is_comma_due(out))
         put_char(out, ',');
 }
 
@@ -42,7 +35,7 @@ static bool put_plain(struct hs_buffer *out, const char *s, size_t n)
     char *start = out->p + out->n, *to = start;
     bool all_plain = true;
     *to = ',';
-    to += is_comma_due(out);
+    to += hs_json_is_comma_due(out);
     *to++ = '"';
     for (size_t i = 0; i < n; i++)
         all_plain &= is_plain[(uint8_t)(*to++ = s[i])] == 'y';

@@ -74,8 +74,16 @@ bool filter_takes(const void *filter, const struct hs_instance *in);
 
 /* ---- objects.c. `key` is as in json.h. ---- */
 
-/* Leaves '<', '>' and '&' as they are, because tags hold the rules of proxies. */
-void object_put_text(struct hs_buffer *out, const char *key, const char *text);
+/* Leaves '<', '>' and '&' as they are, because tags hold the rules of proxies. Inline, so that
+ * the lengths of constant keys are known. */
+static inline __attribute__((always_inline)) void object_put_text(struct hs_buffer *out,
+                                                                  const char *key, const char *text)
+{
+    if (key != NULL)
+        hs_json_plain_key(out, key);
+    hs_json_plain_text(out, text, strlen(text));
+}
+
 /* Begins a value whose key is a user's text. */
 void object_put_key(struct hs_buffer *out, const char *key, size_t n);
 uint64_t object_add_to_hash(uint64_t hash, const char *text);
@@ -152,9 +160,8 @@ struct body {
 void local_put(struct hs_buffer *out, const struct source *from, const struct query *q,
                struct body *body);
 
-/* Whether the reply takes more than about a millisecond. The memo is NULL, except for
- * catalog/services. */
-bool lists_is_long(const struct query *q, const struct hs_topo *t, const struct tag_memo *memo);
+/* Whether the reply takes more than about a millisecond without a memo. */
+bool lists_is_long(const struct query *q, const struct hs_topo *t);
 /* The quota may be NULL. */
 struct body lists_render(const struct source *from, const struct query *q, struct hs_quota *quota);
 

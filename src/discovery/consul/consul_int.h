@@ -103,9 +103,10 @@ bool query_refuse_path(const char *path, struct refusal *r);
 
 /* What a reply shows. */
 struct edition {
-    uint64_t version; /* of the snapshot from which the reply was rendered */
-    uint64_t basis;   /* equal in snapshots that give the same reply */
-    uint64_t hash;    /* behind the index */
+    uint64_t version;      /* of the snapshot from which the reply was rendered */
+    uint64_t basis;        /* equal in snapshots that give the same reply */
+    uint64_t hash;         /* behind the index */
+    uint64_t subject_hash; /* behind its stamp; covers a whole service, whatever the filters */
 };
 
 struct topic {

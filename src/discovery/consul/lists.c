@@ -233,7 +233,7 @@ struct body lists_render(const struct source *from, const struct query *q, struc
     return body;
 }
 
-bool lists_is_long(const struct query *q, const struct hs_topo *t, const struct tag_memo *memo)
+bool lists_is_long(const struct query *q, const struct hs_topo *t)
 {
     struct filter f = filter_of(t, q);
     enum check_status status = check_status_of(q);
@@ -249,7 +249,7 @@ bool lists_is_long(const struct query *q, const struct hs_topo *t, const struct 
             items_n += alerts_of(t, i, status);
     } else {
         if (q->endpoint == HEALTH_STATE || q->endpoint == CATALOG_SERVICES)
-            items_n = tag_lists_work(memo, &f, HS_RENDER_INLINE_MAX);
+            items_n = tag_lists_work(NULL, &f, HS_RENDER_INLINE_MAX);
         if (q->endpoint == HEALTH_STATE || q->endpoint == CATALOG_NODES ||
             q->endpoint == AGENT_MEMBERS)
             items_n += t->nodes_n;

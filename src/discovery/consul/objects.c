@@ -16,12 +16,6 @@
 
 enum { SERF_ALIVE = 1, SERF_LEFT = 3, SERF_FAILED = 4 };
 
-void object_put_text(struct hs_buffer *out, const char *key, const char *text)
-{
-    hs_json_key(out, key);
-    hs_json_plain_text(out, text, strlen(text));
-}
-
 void object_put_key(struct hs_buffer *out, const char *key, size_t n)
 {
     hs_json_plain_text(out, key, n);
@@ -98,16 +92,23 @@ void object_put_node(struct hs_buffer *out, const char *key, const struct source
 
 /* ---- instances ---- */
 
+/* Most fields differ from the prefix in their first byte. */
+static bool starts_with(const char *field, const char *prefix)
+{
+    return field[0] == prefix[0] && strncmp(field, prefix, strlen(prefix)) == 0;
+}
+
 /* Leaves out the checks, and the maintenance that clients see as checks. */
 uint64_t object_hash_of(const struct hs_definition *d)
 {
     uint64_t hash = 0;
-    struct hs_fields f = d->fields;
-    for (const char *field; (field = hs_fields_next(&f, "")) != NULL &&
-                            strncmp(field, "check=", strlen("check=")) != 0;)
-        if (strncmp(field, "maintenance=", strlen("maintenance=")) != 0 &&
-            strncmp(field, HS_DRAIN_FIELD, strlen(HS_DRAIN_FIELD)) != 0)
-            hash = object_add_to_hash(hash, field);
+    size_t n;
+    for (const char *field = d->fields.p; field < d->fields.end && !starts_with(field, "check=");
+         field += n + 1) {
+        n = strlen(field);
+        if (!starts_with(field, "maintenance=") && !starts_with(field, HS_DRAIN_FIELD))
+            hash = hs_wire_mix(hash, hs_hash(field, n));
+    }
     return hash;
 }
 

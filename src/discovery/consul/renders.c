@@ -25,7 +25,14 @@ static struct tag_memo *memo_of(struct hs_consul *s, const struct order *o)
     return memo;
 }
 
-/* On the renderer's thread. With a memo, the work can be less than a copy of the snapshot. */
+/* A copy holds the snapshot for about as long as reading the tags of one instance per member. */
+static bool needs_copy(const struct query *q, const struct hs_topo *t, const struct tag_memo *memo)
+{
+    struct filter f = filter_of(t, q);
+    return t->has_list && (memo == NULL || tag_lists_work(memo, &f, t->nodes_n) > t->nodes_n);
+}
+
+/* On the renderer's thread. */
 static struct hs_rendered render(void *server, void *args, struct hs_quota *quota)
 {
     struct hs_consul *s = server;
@@ -35,7 +42,7 @@ static struct hs_rendered render(void *server, void *args, struct hs_quota *quot
     const struct hs_published *view =
         hs_published_keep(hs_published_begin(s->snapshot, s->node.render_reader));
     hs_snapshot_end(s->snapshot, s->node.render_reader);
-    if (view->topo->has_list && lists_is_long(&q, view->topo, memo))
+    if (needs_copy(&q, view->topo, memo))
         view = hs_published_detach(view);
     struct hs_rendered text = {.error = view == NULL ? HS_RENDER_NO_MEMORY : HS_CATALOG_NO_LIST};
     if (view != NULL && view->topo->has_list) {

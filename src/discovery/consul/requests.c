@@ -232,7 +232,7 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
     struct topic *t = q->topic;
     bool is_current = topics_is_current(&s->topics, t, view->topo);
     bool is_ready = is_current && t->response != NULL;
-    bool is_long = !is_ready && lists_is_long(query, view->topo, NULL);
+    bool is_long = !is_ready && lists_is_long(query, view->topo);
     bool may_wait = may_block(s, q, query) && query->endpoint < STATUS_LEADER;
     bool is_watcher = may_wait && t->index != 0 && index_is_current(query->index, t->index);
     if (is_long && !is_current && (t->index == 0 || t->edition.version < q->version))

@@ -111,16 +111,21 @@ struct topic *topics_get(struct topics *all, const struct query *q)
     return *bucket = t;
 }
 
-/* All queries about one service share their basis, whatever their filters. Only with near=_agent
- * does the reply depend on the answering member. */
-static uint64_t service_basis(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
+/* Covers the service's instances with the filter's first tag, or else all its instances. Only with
+ * near=_agent does the reply depend on the answering member. */
+static uint64_t service_basis(const struct query *q, const struct filter *f, uint64_t namesakes)
 {
+    const struct hs_topo *topo = f->topo;
     const struct hs_catalog_service *s = hs_catalog_find(topo, hs_fields_get(q->key, "name=", ""));
     const struct hs_topo_node *own = &topo->nodes[0];
     uint64_t origin = hs_hash("", 0);
     if (hs_fields_number(q->key, "near=", 0) == 1)
         origin = hs_wire_mix(hs_hash(&own->id, HS_ID_LEN), hs_hash(own->zone, strlen(own->zone)));
-    return hs_wire_mix(s != NULL ? s->digest : 0, namesakes + origin);
+    uint64_t digest = s != NULL ? s->digest : 0;
+    if (s != NULL && f->tag_keys_n > 0)
+        digest = hs_wire_mix(topo->catalog->tag_digests[hs_tag_digest_ix(s->name, f->tag_keys[0])],
+                             s->needs_reserve);
+    return hs_wire_mix(digest, namesakes + origin);
 }
 
 /* Clients wait for changes that the body does not show, such as an instance's new port: Fabio on
@@ -146,17 +151,22 @@ static uint64_t subject_of(const struct query *q)
 
 static uint64_t basis_of(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
 {
-    if (q->endpoint == CATALOG_SERVICES && !filter_of(topo, q).has_node_meta)
+    struct filter f = filter_of(topo, q);
+    if (q->endpoint == CATALOG_SERVICES && !f.has_node_meta)
         return topo->catalog->definitions_digest;
-    return q->endpoint <= CATALOG_SERVICE ? service_basis(q, topo, namesakes) : topics_state(topo);
+    return q->endpoint <= CATALOG_SERVICE ? service_basis(q, &f, namesakes) : topics_state(topo);
 }
 
 struct edition edition_of(const struct query *q, const struct hs_published *view,
                           uint64_t namesakes, const struct body *body)
 {
-    return (struct edition){.version = view->version,
-                            .basis = basis_of(q, view->topo, namesakes),
-                            .hash = body->text != NULL ? body_hash(q, view->topo, body) : 0};
+    struct edition e = {.version = view->version,
+                        .basis = basis_of(q, view->topo, namesakes),
+                        .hash = body->text != NULL ? body_hash(q, view->topo, body) : 0};
+    e.subject_hash = q->endpoint <= CATALOG_SERVICE
+                         ? service_basis(q, &(struct filter){.topo = view->topo}, namesakes)
+                         : e.hash;
+    return e;
 }
 
 static uint64_t namesakes_of(struct topics *all, const struct hs_topo *topo)
@@ -180,8 +190,7 @@ static uint64_t index_for(struct topics *all, const struct topic *t, struct edit
     struct last_index *last = &all->last[subject_of(&t->query) % TOPIC_BUCKETS];
     if (t->index != 0 && e.hash == t->edition.hash)
         return t->index;
-    uint64_t whole = t->query.endpoint <= CATALOG_SERVICE ? e.basis : e.hash;
-    return index_of_part(index_next(last, whole, hs_clock().wall), e.hash);
+    return index_of_part(index_next(last, e.subject_hash, hs_clock().wall), e.hash);
 }
 
 static bool install(struct topics *all, struct topic *t, struct MHD_Response *response,

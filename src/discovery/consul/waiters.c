@@ -65,7 +65,7 @@ static bool has_news(struct hs_consul *s, struct request *q, const struct hs_pub
     if ((!has_changed && !t->is_long) || t->next_text != NULL ||
         topics_is_current(&s->topics, t, view->topo))
         return false;
-    if (lists_is_long(&t->query, view->topo, NULL))
+    if (lists_is_long(&t->query, view->topo))
         return !renders_start(s, t);
     return !topics_render(&s->topics, t, view, s->node.registry) || t->index != q->index;
 }

@@ -53,7 +53,7 @@ static bool is_plain(const struct hs_definition *d)
 
 /* Adds what a definition says beyond the name and the port. A plain instance keeps its digest when
  * another instance makes its member switch to definitions. */
-static void add_definition(struct edit *e, const struct hs_listing *l)
+static void add_definition(struct hs_catalog *c, struct edit *e, const struct hs_listing *l)
 {
     const struct hs_definition *d = &l->definitions->v[e->in.index];
     e->service = hs_definition_key(d);
@@ -62,14 +62,18 @@ static void add_definition(struct edit *e, const struct hs_listing *l)
     e->in.has_address = d->address[0] != '\0';
     if (e->in.has_address)
         set_address(&e->in, d->address);
-    struct hs_fields rest = d->fields;
-    for (const char *tag; e->is_added && (tag = hs_fields_next(&rest, "tag=")) != NULL;)
-        e->in.tag_bits |= hs_tag_bits(hs_tag_key(tag, strlen(tag)), e->in.node);
     e->definition_digest =
         hs_catalog_hash(e->definition_digest, d->fields.p, (size_t)(d->fields.end - d->fields.p));
     e->digest = hs_wire_mix(e->digest, e->definition_digest);
     for (uint32_t i = 0; i < d->checks_n; i++)
         e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
+    struct hs_fields rest = d->fields;
+    for (const char *tag; (tag = hs_fields_next(&rest, "tag=")) != NULL;) {
+        uint64_t key = hs_tag_key(tag, strlen(tag));
+        e->in.tag_bits |= hs_tag_bits(key, e->in.node);
+        c->tag_digests[hs_tag_digest_ix(e->service, key)] +=
+            (uint32_t)(e->is_added ? e->digest : 0 - e->digest);
+    }
 }
 
 /* Leaves out the instances whose bit is set in `unchanged`. */
@@ -103,7 +107,7 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
                          .service_n = (uint8_t)strlen(s.name),
                          .is_added = is_added};
         if (l != NULL)
-            add_definition(&e, l);
+            add_definition(u->catalog, &e, l);
         add_edit(u, e);
     }
 }

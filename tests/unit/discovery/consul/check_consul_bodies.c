@@ -145,6 +145,7 @@ static struct body render_from_scratch(struct hs_topo *t, const struct query *q)
     struct hs_catalog *kept = t->catalog, *c = NULL;
     ck_assert(hs_catalog_update(&c, NULL, t, true));
     ck_assert_uint_eq(c->definitions_digest, kept->definitions_digest);
+    ck_assert_mem_eq(c->tag_digests, kept->tag_digests, sizeof(c->tag_digests));
     memset(c->alerts, 1, c->alerts_max * sizeof(c->alerts[0]));
     for (uint32_t i = 0; i < c->services_n; i++)
         for (uint32_t k = 0; k < c->services[i]->instances.n; k++)
@@ -183,7 +184,8 @@ START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
         ck_assert_str_eq(body.text, scratch.text);
         bool has_changed = last.text == NULL || strcmp(last.text, body.text) != 0;
         if (has_changed)
-            ck_assert(e.basis != before.basis && e.hash != before.hash);
+            ck_assert(e.basis != before.basis && e.subject_hash != before.subject_hash &&
+                      e.hash != before.hash);
         else if (!follows_instances(&q))
             ck_assert_uint_eq(e.hash, before.hash);
         changes_n += has_changed;
