@@ -33,7 +33,14 @@ enum {
     FRAME_MAX = 4 << 20,     /* above a message that names every node */
 };
 
-enum handle_kind { HANDLE_LISTEN, HANDLE_CONN, HANDLE_CLIENT, HANDLE_PORT, HANDLE_SERVER };
+enum handle_kind {
+    HANDLE_LISTEN,
+    HANDLE_CONN,
+    HANDLE_CLIENT,
+    HANDLE_PORT,
+    HANDLE_SERVER,
+    HANDLE_WATCHER
+};
 
 struct handle { /* the first member of everything an epoll set points to */
     enum handle_kind kind;

@@ -105,6 +105,8 @@ static const char fleet[] =
     "                       more than 16 instances, peers announce definitions. Registrations\n"
     "                       and deregistrations are then among the changes.\n"
     "  --host-services N    In a fleet, further services that run on every peer (default 0).\n"
+    "  --watchers N         In fleet mode, blocking queries on the target's consul-port, each\n"
+    "                       for one of 100 tags of the first of those services (default 0).\n"
     "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
     "                       hosts, check results and tags (default 10, or 0 with --rate).\n"
     "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"

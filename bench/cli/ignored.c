@@ -58,6 +58,7 @@ static const struct {
     {"services", FLEET | FLEET_JOIN},
     {"host-services", FLEET | FLEET_JOIN},
     {"instance-tags", FLEET | FLEET_JOIN},
+    {"watchers", FLEET},
     {"churn", FLEET},
     {"queries", FLEET_QUERIES},
     {"idle-streams", FLEET},

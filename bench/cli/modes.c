@@ -206,6 +206,8 @@ const char *mode_conflict(const struct options *o)
     if (o->host_services > 0 &&
         (o->services == 0 || o->services + o->host_services > HS_INSTANCES_MAX))
         return "--host-services needs --services of at least 1, and the two may add up to 64";
+    if (o->watchers > 0 && o->host_services == 0)
+        return "--watchers needs --host-services of at least 1";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
     if (o->is_overlay &&

@@ -103,6 +103,7 @@ static const struct row {
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
     {"host-services", NUMBER, AT(host_services), 0, HS_INSTANCES_MAX},
+    {"watchers", NUMBER, AT(watchers), 0, 4096}, /* the target's limit of waiting queries */
     {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
     {"churn", RATE, AT(churn), 0, CHURN_MAX},
     {"queries", RATE, AT(queries), 0, QUERIES_MAX},

@@ -17,7 +17,7 @@ enum {
     CHECK_WITHIN_MS_MAX = 60000, /* the longest timeout of an ask */
     DAY_MS = 86400000,
     ROUNDS_MAX = 100,
-    OPTIONS_MAX = 64,
+    OPTIONS_MAX = 80,
     CHURN_MAX = 100000,
     QUERIES_MAX = 1000000,
     RATE_MAX = 100000000,
@@ -67,9 +67,9 @@ struct options {
     uint32_t members;      /* check; 0: all that have not left */
     uint32_t messages;     /* broadcast; 0: no limit */
     double churn, queries; /* fleet */
-    uint32_t services, host_services, instance_tags, heartbeats; /* fleet */
-    uint32_t idle_streams, within_ms, linger_ms;                 /* fleet */
-    bool allows_restarts;                                        /* fleet */
+    uint32_t services, host_services, watchers, instance_tags, heartbeats; /* fleet */
+    uint32_t idle_streams, within_ms, linger_ms;                           /* fleet */
+    bool allows_restarts;                                                  /* fleet */
     enum ramp ramp;
     const char *key_file; /* the shared key of the bus */
     uint64_t seed;

@@ -112,6 +112,7 @@ static void find_difference(struct fleet *f, char why[ERROR_TEXT_MAX])
     else
         compare_members(f, is_listed, why);
     compare_host_services(f, why);
+    watchers_compare(f, why);
     free(is_listed);
 }
 

@@ -118,6 +118,11 @@ struct fleet {
     uint64_t queries_planned, queries_ahead;
     struct hs_prng prng;
     struct histogram replies;
+
+    struct watcher *watchers;
+    uint32_t watchers_n;
+    int64_t *turned_ns; /* by place: the planned time of a timed join or leave, or 0 */
+    struct histogram watcher_lags;
 };
 
 static inline bool must_stop(const struct fleet *f)
@@ -222,6 +227,17 @@ void queries_give_up(struct fleet *f);
 void queries_restart(struct fleet *f);
 /* Sends the due queries, and returns the time of the next one. */
 int64_t queries_tick(struct fleet *f);
+
+/* ---- watchers.c ---- */
+
+/* Call watchers_close() in either case. */
+int watchers_open(struct fleet *f);
+void watchers_close(struct fleet *f);
+/* Takes a change that the schedule has made. */
+void watchers_note(struct fleet *f, const struct change *c);
+void watchers_receive(struct fleet *f, struct watcher *w);
+/* Writes the first difference between a last reply and the roster, unless `why` has a text. */
+void watchers_compare(const struct fleet *f, char why[ERROR_TEXT_MAX]);
 
 /* ---- loop.c ---- */
 

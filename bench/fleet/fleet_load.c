@@ -21,12 +21,13 @@ static void crash_many(struct fleet *f)
 
 static void start(struct fleet *f)
 {
-    struct histogram *const histograms[] = {&f->judge.visible, &f->replies,       &f->relay_times,
-                                            &f->lateness,      &f->pulse.replies, &f->lag,
-                                            &f->pulse.lateness};
+    struct histogram *const histograms[] = {&f->judge.visible,  &f->replies,       &f->relay_times,
+                                            &f->lateness,       &f->pulse.replies, &f->lag,
+                                            &f->pulse.lateness, &f->watcher_lags};
 
     for (size_t i = 0; i < sizeof(histograms) / sizeof(histograms[0]); i++)
         histogram_clear(histograms[i]);
+    f->result->fleet.watcher_replies_n = 0;
     schedule_set_rate(&f->schedule, f->load.churn);
     schedule_start(&f->schedule, f->now_ns, true);
     if (f->queries_began_ns != 0)
@@ -102,6 +103,9 @@ void load_collect(struct fleet *f)
     r->fleet.heartbeat_max_us = quantile_us(&f->pulse.replies, 1);
     r->fleet.change_late_p99_us = quantile_us(&f->lateness, 0.99);
     r->fleet.lag_p99_us = quantile_us(&f->lag, 0.99);
+    r->fleet.watcher_lags_n = histogram_read(&f->watcher_lags).total;
+    r->fleet.watcher_p50_us = quantile_us(&f->watcher_lags, 0.5);
+    r->fleet.watcher_p99_us = quantile_us(&f->watcher_lags, 0.99);
     r->late_p999_us = quantile_us(&f->pulse.lateness, 0.999);
     r->late_max_us = quantile_us(&f->pulse.lateness, 1);
     r->fleet.replies = histogram_read(&f->replies);

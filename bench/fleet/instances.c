@@ -97,6 +97,7 @@ static void put_host_instance(struct hs_field_buffer *b, uint32_t place, uint32_
     hs_fields_put(b, "id=%s", name);
     hs_fields_put(b, "port=%u", FIRST_HOST_SERVICE_PORT + k);
     hs_fields_put(b, "tag=shard-%u", place % HOST_SHARDS);
+    hs_fields_put(b, "meta.place=%u", place);
     hs_fields_put(b, "check=service:%s", name);
 }
 

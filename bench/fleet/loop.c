@@ -28,6 +28,7 @@ static int64_t do_due_work(struct fleet *f)
             histogram_record(&f->lateness, (uint64_t)(f->now_ns - c.planned_ns));
         if (f->queries_began_ns != 0)
             judge_change(&f->judge, &c, f->is_measuring);
+        watchers_note(f, &c);
         neighbours_tell(f, &c);
     }
     if (f->joiners != NULL)
@@ -56,6 +57,8 @@ void loop_once(struct fleet *f, int64_t until_ns)
             links_accept(f, events[i].data.ptr);
         } else if (h->kind == HANDLE_CLIENT) {
             queries_receive(f);
+        } else if (h->kind == HANDLE_WATCHER) {
+            watchers_receive(f, events[i].data.ptr);
         } else {
             link_ready(f, events[i].data.ptr, events[i].events);
             neighbours_receive(f, events[i].data.ptr);

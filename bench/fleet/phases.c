@@ -190,7 +190,8 @@ static int measure_fleet(struct fleet *f, struct sample *samples)
 {
     struct sampler s = {.samples = samples};
 
-    if (start_pulse(f) != 0 || (has_streams(f->o) && messages_open(f) != 0) || measure_rest(f) != 0)
+    if (start_pulse(f) != 0 || watchers_open(f) != 0 ||
+        (has_streams(f->o) && messages_open(f) != 0) || measure_rest(f) != 0)
         return 2;
     return f->o->ramp != RAMP_NONE ? ramp_run(f, &s) : load_measure(f, &s);
 }

@@ -123,6 +123,7 @@ static void stop_members(struct fleet *f)
     tree_close(f);
     endpoints_close(&f->endpoints);
     queries_close(f);
+    watchers_close(f);
     if (f->epoll_fd >= 0)
         close(f->epoll_fd);
     judge_fini(&f->judge);

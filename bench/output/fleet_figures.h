@@ -18,7 +18,8 @@ struct fleet_result {
     double change_late_p99_us, lag_p99_us; /* the tool's own delay: of changes, and of all loads */
     double worst_p99_us; /* of the load, the heartbeats and the tool's own delay */
     enum limit limit;    /* LIMIT_NONE: the load has kept --within */
-    uint64_t timed_n;
+    double watcher_p50_us, watcher_p99_us;
+    uint64_t timed_n, watcher_replies_n, watcher_lags_n;
     uint64_t dropped_n; /* DNS replies for which the tool's own socket had no room */
     uint32_t node_timeout_ms, links_n;
     uint32_t stalls_n, stall_max_ms; /* silences of the emulated members, in the whole run */

@@ -28,6 +28,11 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
                 result_per_s(r, N_ASKED), result_per_s(r, N_REPLIES),
                 TIME_TEXT(r->fleet.reply_p50_us), TIME_TEXT(r->fleet.reply_p99_us));
     }
+    if (r->fleet.watcher_lags_n > 0) {
+        fprintf(f, "watchers       %u got %llu replies, lag p50 %s  p99 %s\n", o->watchers,
+                (unsigned long long)r->fleet.watcher_replies_n, TIME_TEXT(r->fleet.watcher_p50_us),
+                TIME_TEXT(r->fleet.watcher_p99_us));
+    }
     if (r->counts[N_UNANSWERED] > 0) {
         fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
                 (unsigned long long)r->counts[N_UNANSWERED]);
@@ -216,6 +221,10 @@ void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
     report_json_number(f, "visible_changes", (double)r->fleet.timed_n);
     report_json_number(f, "visible_p50_ms", r->p50_us / 1000);
     report_json_number(f, "visible_p99_ms", r->p99_us / 1000);
+    report_json_number(f, "watchers", o->watchers);
+    report_json_number(f, "watcher_replies", (double)r->fleet.watcher_replies_n);
+    report_json_number(f, "watcher_lag_p50_ms", r->fleet.watcher_p50_us / 1000);
+    report_json_number(f, "watcher_lag_p99_ms", r->fleet.watcher_p99_us / 1000);
     report_json_number(f, "queries", (double)r->counts[N_ASKED]);
     report_json_number(f, "replies", (double)r->counts[N_REPLIES]);
     report_json_number(f, "unanswered", (double)r->counts[N_UNANSWERED]);

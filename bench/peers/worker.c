@@ -44,6 +44,8 @@ static void handle(struct worker *w, const struct epoll_event *ev)
     case HANDLE_SERVER:
         server_ready(w, ev->data.ptr);
         break;
+    case HANDLE_WATCHER: /* fleet mode has no workers */
+        break;
     }
 }
 

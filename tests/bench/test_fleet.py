@@ -21,9 +21,13 @@ class Fleet(BenchCase):
 
     def test_changes_reach_dns_and_the_target_is_fresh_afterwards(self):
         key, plot = self.key(), self.directory() / "svg"
-        node = self.node(HEARSAYD, *FLEET, *key, "--dns-port", "{next}", is_local=True)
+        node = self.node(HEARSAYD, *FLEET, *key, "--dns-port", "{next}", "--consul-port", 28500,
+                         is_local=True)
         run = self.measure(node.target, *CHURN, *key, "--kill", 33, "--plot", plot,
-                           "--services", 20, "--instance-tags", 3, "--host-services", 2)
+                           "--services", 20, "--instance-tags", 3, "--host-services", 2,
+                           "--watchers", 100)
+        self.assertGreater(run["watcher_replies"], 20)
+        self.assertTrue(0 < run["watcher_lag_p50_ms"] <= run["watcher_lag_p99_ms"], run)
         self.assertGreater(run["definitions_sent"], 20)
         self.assertEqual((run["members"], run["wrong_answers"], run["unsent"]), (201, 0, 0))
         self.assertGreater(run["killed"], 50)
