@@ -54,6 +54,13 @@ void *base_enlarge(void *p, size_t used, size_t n)
     return larger;
 }
 
+int64_t base_alloc_failed_at(void); /* private to base too */
+
+int64_t base_alloc_failed_at(void)
+{
+    return 0;
+}
+
 static const char file_text[] =
     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000@17000 myself,master - 0 0 1 connected "
     "0-99\nvars currentEpoch 1 lastVoteEpoch 0\n";
