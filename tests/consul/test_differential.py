@@ -39,7 +39,8 @@ def pick(value, keys):
     """Consul writes an empty list or map as null in some places."""
     picked = {key: value[key] or None for key in keys}
     if "Datacenter" in keys:
-        picked["Meta"].pop("consul-network-segment", None)
+        for own in "consul-network-segment", "hearsay-release":
+            picked["Meta"].pop(own, None)
     return picked
 
 

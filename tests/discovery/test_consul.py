@@ -25,7 +25,8 @@ class Instances(ConsulCase):
         seed = self.agent(1)
         self.member(2, "--service", "web", 8080, "/", "id=a", f"address={host(9)}", "tag=v1",
                     "tag=x, `y`", "meta.build-id=7", "--service", "web", 81, "none", "tag=v2",
-                    "--service", "db", 5432, "none", "address=db.example", "--tag", "rack=r1")
+                    "--service", "db", 5432, "none", "address=db.example", "--tag", "rack=r1",
+                    "--availability-zone", "z1")
         self.becomes(lambda: seed.api.health("WEB"), {"a": [UP, UP], "web": [UP, UP]})
         entry, = seed.api.get("health/service/web?tag=V1&passing&node-meta=rack:r1")
         self.assertGreater(entry["Service"].pop("ModifyIndex"), 0)
@@ -33,8 +34,11 @@ class Instances(ConsulCase):
             "ID": "a", "Service": "web", "Tags": ["v1", "x, `y`"], "Address": host(9),
             "Meta": {"build-id": "7"}, "Port": 8080, "Weights": {"Passing": 1, "Warning": 1},
             "EnableTagOverride": False})
+        self.assertRegex(entry["Node"]["Meta"].pop("hearsay-release"), r"^\d+\.\d+\.\S+$")
         self.assertEqual([entry["Node"][key] for key in ("Node", "Address", "Datacenter", "Meta")],
-                         ["m2", host(2), "prod", {"rack": "r1"}])
+                         ["m2", host(2), "prod", {"rack": "r1", "hearsay-zone": "z1"}])
+        self.assertEqual([len(seed.api.health("web", f"?node-meta=hearsay-zone:{zone}"))
+                          for zone in ("z1", "z2")], [2, 0])
         self.assertEqual(seed.api.health("web", "?tag=v1&tag=v2"), {})
         self.assertEqual(seed.api.health("web", "?node-meta=rack:r2"), {})
         self.assertEqual(seed.api.get("catalog/services"),

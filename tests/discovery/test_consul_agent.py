@@ -6,6 +6,7 @@ import json
 import signal
 import socket
 import subprocess
+from unittest import mock
 
 import lib
 from lib.consul_case import CONSUL_PORT, Api, ConsulCase
@@ -294,13 +295,14 @@ class DefinitionFiles(ConsulCase):
                                   check=False).returncode
         self.assertEqual(check_config(), 0)
         node = self.agent(1, "--consul-service-dir", folder, "--tag", "rack=r2")
-        self.assertEqual(node.api.get("agent/self")["Meta"], {"env": "b.json", "rack": "r2"})
+        own = {"rack": "r2", "hearsay-release": mock.ANY}
+        self.assertEqual(node.api.get("agent/self")["Meta"], {"env": "b.json", **own})
 
         def reload_and_expect(meta, is_skipped):
             node.process.send_signal(signal.SIGHUP)
             self.becomes(lambda: (node.api.get("agent/self")["Meta"],
                                   "definition-skipped" in str(node.call("HEARSAY", "STATUS"))),
-                         ({**meta, "rack": "r2"}, is_skipped))
+                         ({**meta, **own}, is_skipped))
             self.assertEqual(check_config(), int(is_skipped))
         (folder / "api.hcl").write_text('service {\n  name = "api"\n}\n')
         reload_and_expect({"env": "b.json"}, True)

@@ -9,6 +9,8 @@
 #include "hearsay/conf.h"
 #include "hearsay/json.h"
 #include "hearsay/registry.h"
+#include "hearsay/self_report.h"
+#include "hearsay/tags.h"
 
 enum endpoint {
     /* These depend on one service. */
@@ -67,6 +69,14 @@ struct filter {
 };
 
 struct filter filter_of(const struct hs_topo *t, const struct query *q);
+/* The node metadata that a member has beside its tags. A tag with the same key wins. */
+struct node_facts {
+    struct hs_self_report report;
+    struct hs_tag v[2]; /* may point into `report` */
+    uint32_t n;
+};
+
+void filter_node_facts(const struct hs_topo *t, uint32_t node, struct node_facts *out);
 bool filter_takes_node(const struct filter *f, uint32_t node);
 /* Reads no definition, and so accepts a few instances too many. */
 bool filter_may_take(const struct filter *f, const struct hs_instance *in);

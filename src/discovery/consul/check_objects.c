@@ -54,14 +54,11 @@ static void put_check(const struct check_list *l, const struct hs_definition *d,
 void check_list_add_drain(struct check_list *l)
 {
     char own[HS_DRAIN_REASON_SIZE];
-    struct hs_description about;
-    const char *reason = "";
     if (!l->from->topo->nodes[l->node].is_drained || !admit(l, CHECK_CRITICAL))
         return;
-    if (l->node == 0 && l->from->registry != NULL)
-        reason = hs_registry_drain_reason(l->from->registry, own);
-    else if (hs_catalog_describe(l->from->topo, l->node, 0, &about))
-        reason = hs_fields_get(about.definition.fields, HS_DRAIN_FIELD, "");
+    const char *reason = l->node == 0 && l->from->registry != NULL
+                             ? hs_registry_drain_reason(l->from->registry, own)
+                             : hs_catalog_drain_reason(l->from->topo, l->node);
     put_check(l, NULL,
               (struct check){"_node_maintenance", "Node Maintenance Mode",
                              reason[0] != '\0' ? reason : "The member is drained", "",

@@ -16,6 +16,34 @@ struct filter filter_of(const struct hs_topo *t, const struct query *q)
     return f;
 }
 
+static void add_fact(struct node_facts *out, const char *tags, const char *key, const char *value)
+{
+    struct hs_tag tag;
+    if (value != NULL && value[0] != '\0' && !hs_tags_find(tags, key, strlen(key), &tag))
+        out->v[out->n++] = (struct hs_tag){key, value, strlen(key), strlen(value)};
+}
+
+void filter_node_facts(const struct hs_topo *t, uint32_t node, struct node_facts *out)
+{
+    const struct hs_topo_node *n = &t->nodes[node];
+    out->report = hs_self_report_of(n);
+    out->n = 0;
+    add_fact(out, hs_topo_tags(n), "hearsay-release", t->is_fleet ? out->report.release : NULL);
+    add_fact(out, hs_topo_tags(n), "hearsay-zone", n->zone);
+}
+
+static bool has_meta(const struct hs_topo *t, uint32_t node, const struct hs_tag *wanted)
+{
+    struct node_facts facts;
+    if (hs_tags_have(hs_topo_tags(&t->nodes[node]), wanted))
+        return true;
+    filter_node_facts(t, node, &facts);
+    for (const struct hs_tag *f = facts.v; f < facts.v + facts.n; f++)
+        if (f->key_n == wanted->key_n && memcmp(f->key, wanted->key, f->key_n) == 0)
+            return strcmp(f->value, wanted->value) == 0;
+    return false;
+}
+
 bool filter_takes_node(const struct filter *f, uint32_t node)
 {
     struct hs_fields rest = f->key;
@@ -23,8 +51,7 @@ bool filter_takes_node(const struct filter *f, uint32_t node)
          f->has_node_meta && (pair = hs_fields_next(&rest, "node-meta=")) != NULL;) {
         size_t n = strcspn(pair, ":");
         const char *value = pair + n + (pair[n] == ':');
-        if (!hs_tags_have(hs_topo_tags(&f->topo->nodes[node]),
-                          &(struct hs_tag){pair, value, n, strlen(value)}))
+        if (!has_meta(f->topo, node, &(struct hs_tag){pair, value, n, strlen(value)}))
             return false;
     }
     return true;

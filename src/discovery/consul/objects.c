@@ -50,15 +50,30 @@ static void put_uuid(struct hs_buffer *out, const char *key, const struct hs_top
     object_put_text(out, key, uuid);
 }
 
-static void put_node_meta(struct hs_buffer *out, const char *key, const struct hs_topo_node *n)
+static void put_meta_pair(struct hs_buffer *out, const struct hs_tag *tag)
 {
+    object_put_key(out, tag->key, tag->key_n);
+    hs_json_plain_text(out, tag->value, tag->value_n);
+}
+
+/* Returns `hash`, mixed with the metadata. */
+static uint64_t put_node_meta(struct hs_buffer *out, const char *key, const struct hs_topo *t,
+                              uint32_t node, uint64_t hash)
+{
+    const char *tags = hs_topo_tags(&t->nodes[node]);
+    struct node_facts facts;
     struct hs_tag tag;
+    hash = object_add_to_hash(hash, tags);
+    filter_node_facts(t, node, &facts);
     hs_json_open(out, key, '{');
-    for (const char *at = hs_topo_tags(n); hs_tags_next(&at, &tag);) {
-        object_put_key(out, tag.key, tag.key_n);
-        hs_json_plain_text(out, tag.value, tag.value_n);
+    while (hs_tags_next(&tags, &tag))
+        put_meta_pair(out, &tag);
+    for (uint32_t i = 0; i < facts.n; i++) {
+        put_meta_pair(out, &facts.v[i]);
+        hash = object_add_to_hash(hash, facts.v[i].value);
     }
     hs_json_close(out, '}');
+    return hash;
 }
 
 /* `hash` covers whatever else the caller adds to the object. */
@@ -77,9 +92,9 @@ static void put_node_keys(struct hs_buffer *out, const struct source *from, uint
     object_put_text(out, "lan", address);
     object_put_text(out, "wan", address);
     hs_json_close(out, '}');
-    put_node_meta(out, meta_key, n);
     hash = object_add_to_hash(hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN)), name);
-    object_put_index(out, object_add_to_hash(object_add_to_hash(hash, address), hs_topo_tags(n)));
+    object_put_index(
+        out, put_node_meta(out, meta_key, from->topo, node, object_add_to_hash(hash, address)));
 }
 
 void object_put_node(struct hs_buffer *out, const char *key, const struct source *from,
@@ -280,7 +295,7 @@ void object_put_self(struct hs_buffer *out, const struct source *from)
     object_put_text(out, "Revision", REVISION);
     hs_json_close(out, '}');
     object_put_member(out, "Member", from, 0);
-    put_node_meta(out, "Meta", n);
+    put_node_meta(out, "Meta", from->topo, 0, 0);
     put_settings(out, "DebugConfig", from->conf);
     hs_json_open(out, "Hearsay", '{');
     object_put_text(out, "Version", HS_VERSION);

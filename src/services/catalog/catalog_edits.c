@@ -1,6 +1,8 @@
 /* catalog_edits.c - turns a changed member into edits: old instances go, and new instances come. */
 #include "catalog_edits.h"
 
+#include "hearsay/self_report.h"
+
 #include <arpa/inet.h>
 #include <string.h>
 
@@ -89,7 +91,7 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
     struct hs_instance in = instance_at(t, node, 0);
     uint64_t host = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
     uint64_t member = hash_text(hash_text(host, n->nodename), hs_topo_tags(n)) + n->is_drained;
-    member = hash_text(member, catalog_zone(n));
+    member = hash_text(hash_text(member, catalog_zone(n)), hs_self_report_of(n).release);
     for (uint32_t i = 0;
          l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
          i++, line = at) {
@@ -133,6 +135,7 @@ static bool is_same_host(const struct hs_topo_node *a, const struct hs_topo_node
 {
     return strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 && a->is_drained == b->is_drained &&
            strcmp(catalog_zone(a), catalog_zone(b)) == 0 &&
+           strcmp(hs_self_report_of(a).release, hs_self_report_of(b).release) == 0 &&
            catalog_member_standing(a) == catalog_member_standing(b);
 }
 
