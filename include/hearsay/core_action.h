@@ -76,6 +76,8 @@ enum hs_note {
     HS_NOTE_RESTARTS,        /* node; number: ms left of its grace */
     HS_NOTE_NOT_RESTARTED,   /* node: its grace has ended */
     HS_NOTE_EARLIER_SKIPPED, /* a stream was joined after messages that may postdate this start */
+    HS_NOTE_MAY_HAVE_MISSED, /* id: as in HS_ACT_MISSED, for an unknown number of messages */
+    HS_NOTE_COPIED,          /* this process was cloned or reverted, and takes a new number */
     HS_NOTES,
 };
 
@@ -142,7 +144,7 @@ struct hs_act_relay {
 /* This node's subscribers will never get these messages. */
 struct hs_act_missed {
     struct hs_node_id publisher; /* zeros if unknown */
-    uint64_t messages_n; /* 0: a stream was joined after messages that may postdate this start */
+    uint64_t messages_n;         /* 0: any number of messages may be lost, or none */
 };
 
 /* A log line, which causes nothing. A step drops the notes beyond its limit. */

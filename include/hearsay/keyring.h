@@ -23,6 +23,9 @@ void hs_keyring_destroy(struct hs_keyring *k);
 /* Replaces all keys by those in the file. On failure the old keys stay. */
 bool hs_keyring_load(struct hs_keyring *k, const char *path, char *why, size_t why_n);
 struct hs_key_ids hs_keyring_ids(struct hs_keyring *k);
+/* Draws a new nonce, so that a clone of this process no longer looks like a reflection. The bytes
+ * must differ between clones. The caller abandons its unfinished outbound handshakes. */
+void hs_keyring_renew(struct hs_keyring *k, const void *unique, size_t n);
 
 /* Opens a TLS session for a bus link. Returns NULL if out of memory. */
 struct hs_tls_session *hs_keyring_open(struct hs_keyring *k, bool is_outbound);

@@ -346,6 +346,8 @@ int hs_net_await_open(struct hs_net *n);
 /* Any thread. Sets how many stalled peers the broadcast trees have found. The counter pubsub_stuck
  * includes them, because a send window can fill up before the socket does. */
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total);
+/* Any thread. Calls hs_keyring_renew() if the bus has a key. */
+void hs_net_renew_keyring(struct hs_net *n, const void *unique, size_t len);
 
 struct hs_reactor_load {
     int64_t busy_ns; /* see hs_thread_busy_ns() */

@@ -167,8 +167,16 @@ struct hs_topo_open { /* a slot that the local node is migrating or importing */
 
 /* The pub/sub messages that the local node has published between one start and stop. */
 struct hs_topo_stream {
-    uint64_t incarnation, messages_n;
+    uint64_t incarnation;
+    uint64_t messages_n;        /* 0 until a clean stop: the stream is open */
     uint64_t first_ms, last_ms; /* Unix ms */
+};
+
+/* Why a running fleet member takes no part in its fleet. A member that is cut off is included. */
+enum hs_exclusion {
+    HS_INCLUDED,
+    HS_EXCLUDED_LEFT,     /* after a leave or a reset, while the process keeps running */
+    HS_EXCLUDED_REJECTED, /* the seeds can be reached, and do not admit the member */
 };
 
 enum { HS_SEEDS_MAX = 128 };
@@ -209,7 +217,9 @@ struct hs_topo {
     bool is_rejected;  /* the local node is isolated, and has failed a TLS handshake */
     bool was_removed;  /* its fleet has removed the local node, which has not joined again */
     enum hs_life life; /* the local node's life-cycle state */
-    uint32_t clones_n; /* how often the local node has yielded its ID to a clone */
+    enum hs_exclusion exclusion;
+    bool is_cut_off;            /* the local fleet member may not hear most of its fleet */
+    uint32_t clones_n;          /* how often the local node has yielded its ID to a clone */
     struct hs_topo_seeds seeds; /* of a fleet member */
     bool is_unhealthy;          /* the local fleet member misses many replies, and accuses nobody */
     /* The local fleet member is held down, and members fall silent. Its link has probably failed
@@ -245,7 +255,7 @@ struct hs_topo {
     const char *kept_vars; /* unknown fields of the vars line, or NULL */
     /* In nodes.conf only: the local node's configured tags when the file was written, or NULL. */
     const char *configured_tags;
-    struct hs_topo_stream last_stream; /* in nodes.conf after a clean stop only; otherwise zeros */
+    struct hs_topo_stream last_stream; /* only in nodes.conf; zeros for none */
     char *strings;                     /* the block's string area */
     uint32_t strings_n, strings_max;
     struct hs_catalog *catalog; /* catalog.h; NULL unless a published node needs it */

@@ -57,6 +57,9 @@ enum {
     HS_TREE_NOTICE = HS_TREE_BRIEF | HS_TREE_ENDED,
     /* Short: `key` is a hash of all streams of the part `next`. HS_TREE_DIGEST follows. */
     HS_TREE_DIGEST_PART = HS_TREE_DIGEST | HS_TREE_ENDED,
+    /* Short, to the publisher of the stream just announced: `key` is a hash of the sender's last
+     * runs, which end at `next`. */
+    HS_TREE_FINGERPRINT = HS_TREE_BRIEF | HS_TREE_TICKETS,
 };
 
 struct hs_run {

@@ -50,6 +50,13 @@ uint8_t *hs_wire_put_ext_digest(uint8_t *dst, uint32_t wall_s, uint16_t members_
 /* What hs_wire_put_ext_string() would return. */
 uint32_t hs_wire_ext_string_len(const char *text);
 
+/* How the previous process with a member's ID has ended, as far as the next process knows. */
+enum hs_predecessor {
+    HS_PREDECESSOR_UNKNOWN,
+    HS_PREDECESSOR_STOPPED,     /* cleanly */
+    HS_PREDECESSOR_INTERRUPTED, /* with an open stream, whose last messages may be lost */
+};
+
 /* What a member says about its life cycle and its keys (docs/internals/fleet.md). */
 struct hs_life_ext {
     uint32_t reap_after_ms; /* 0: the member is never reaped */
@@ -62,7 +69,8 @@ struct hs_life_ext {
     /* With has_left: the member restarts, and stays in service for this long.
      * The wire rounds up to 100 ms, and has room for HS_GRACE_MS_MAX. */
     uint32_t grace_ms;
-    bool leaves_after_grace; /* a member that does not return has left, instead of failed */
+    bool leaves_after_grace;         /* a member that does not return has left, instead of failed */
+    enum hs_predecessor predecessor; /* only without has_left, as it has the bits of the grace */
     struct hs_key_ids keys;
 };
 

@@ -146,6 +146,7 @@ void hs_sim_destroy(struct hs_sim *s)
         hs_free(s->nodes[i].publisher.receipts);
         disk_fini(&s->nodes[i].disk);
         hs_topo_destroy(s->nodes[i].fleet.backup);
+        memories_destroy(s->nodes[i].memory);
         upgrades_forget(&s->nodes[i].fleet.restart);
     }
     for (uint32_t i = 0; s->heap.events != NULL && i < s->heap.events_hi; i++) {

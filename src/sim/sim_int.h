@@ -11,6 +11,7 @@
 #include "checks/answers.h"
 #include "checks/broadcasts.h"
 #include "checks/checks.h"
+#include "checks/gaps.h"
 #include "checks/pubsub.h"
 #include "checks/questions.h"
 #include "checks/recovery.h"
@@ -28,6 +29,7 @@
 #include "world/bottleneck.h"
 #include "world/cpu.h"
 #include "world/handshakes.h"
+#include "world/memories.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -225,6 +227,8 @@ struct node {
     struct disk disk;
     struct store store;
     struct fleet_host fleet;
+    struct memory *memory; /* the last snapshot of the host, or NULL */
+    struct listener listener;
     struct snapshots snapshots;
     struct hs_node_id id;
     char shard_id[HS_ID_LEN]; /* it was born with */
@@ -396,6 +400,7 @@ void world_tick(struct hs_sim *s, uint32_t i);
 void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync);
 void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync);
 void disk_save_first(struct hs_sim *s, uint32_t i);
+void disk_save_last(struct hs_sim *s, uint32_t i);
 void disk_flush(struct hs_sim *s, uint32_t i);
 void disk_done(struct hs_sim *s, uint32_t i);
 void disk_crash(struct hs_sim *s, uint32_t i, bool power);

@@ -138,6 +138,8 @@ static const char *const note_names[HS_NOTES] = {
     [HS_NOTE_RESTARTS] = "learns of the restart of",
     [HS_NOTE_NOT_RESTARTED] = "ends the grace of",
     [HS_NOTE_EARLIER_SKIPPED] = "skips the earlier messages of a stream",
+    [HS_NOTE_MAY_HAVE_MISSED] = "may have missed messages of",
+    [HS_NOTE_COPIED] = "finds its memory copied",
     [HS_NOTE_GHOST] = "drops the saved member",
     [HS_NOTE_RESUMED] = "stood still",
 };

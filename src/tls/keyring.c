@@ -15,7 +15,7 @@ enum { ID_LEN = 4, NONCE_LEN = 16, IDENTITY_LEN = ID_LEN + NONCE_LEN };
 enum context { INBOUND, OUTBOUND, PROBE, CONTEXTS };
 
 struct hs_keyring {
-    struct hs_lock *lock; /* of keys */
+    struct hs_lock *lock; /* of keys and nonce */
     struct tls_key_set keys;
     SSL_CTX *contexts[CONTEXTS];
     uint8_t nonce[NONCE_LEN];
@@ -58,7 +58,9 @@ static int offer_key(SSL *ssl, const EVP_MD *digest, const uint8_t **identity, s
     uint32_t id = tls_session_key(s) != 0 ? tls_session_key(s) : hs_keyring_ids(k).v[0];
     (void)digest; /* all our cipher suites use SHA-256 */
     hs_put32(offered, id);
+    hs_lock_take(k->lock);
     memcpy(offered + ID_LEN, k->nonce, NONCE_LEN);
+    hs_lock_release(k->lock);
     if (SSL_get_SSL_CTX(ssl) == k->contexts[PROBE])
         memset(offered + ID_LEN, 0, NONCE_LEN);
     *identity = offered;
@@ -76,7 +78,9 @@ static int accept_key(SSL *ssl, const uint8_t *identity, size_t identity_n, SSL_
     *session = NULL;
     if (identity_n != IDENTITY_LEN)
         return 1;
+    hs_lock_take(k->lock);
     bool is_reflected = memcmp(identity + ID_LEN, k->nonce, NONCE_LEN) == 0;
+    hs_lock_release(k->lock);
     if (is_reflected)
         atomic_store(&k->reflected, tls_handshake_id(ssl));
     else
@@ -141,6 +145,18 @@ struct hs_keyring *hs_keyring_create(void)
         return k;
     hs_keyring_destroy(k);
     return NULL;
+}
+
+/* A clone has a copy of OpenSSL's generator too. */
+void hs_keyring_renew(struct hs_keyring *k, const void *unique, size_t n)
+{
+    uint8_t nonce[NONCE_LEN];
+    RAND_add(unique, (int)n, 0);
+    if (RAND_bytes(nonce, sizeof(nonce)) != 1)
+        return;
+    hs_lock_take(k->lock);
+    memcpy(k->nonce, nonce, sizeof(nonce));
+    hs_lock_release(k->lock);
 }
 
 struct hs_keyring *tls_keyring_of_one(void)

@@ -439,6 +439,14 @@ void commands_deliver_event(struct reactor *r, const struct topic *only,
 bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
                       int32_t *steps_n);
 
+/* ---- excluded.c ---- */
+
+/* Replies for one message that the owner has refused. */
+void commands_publish_excluded(struct session *s, enum hs_cmd_err err);
+/* False after an error reply. */
+bool commands_may_subscribe(struct call *c, enum topic_kind kind);
+void commands_close_subscribers(struct reactor *r);
+
 /* ---- moved_shards.c ---- */
 void commands_changed(void *ctx, uint32_t reactor);
 void commands_moved_shards_end(struct reactor *r, uint32_t reached);

@@ -21,7 +21,7 @@ static const char *put_services(struct hs_buffer *out, const struct http_source 
     const struct question *q = args;
     if (hs_published_is_stale(from->view, hs_clock().mono))
         return "this node's member list is out of date: its owner thread has stalled";
-    if (!from->view->topo->has_list)
+    if (!hs_catalog_can_answer(from->view->topo, q->is_named ? q->name : NULL))
         return HS_CATALOG_NO_LIST;
     hs_dashboard_put_services(out, from->view->topo, q->is_named ? q->name : NULL,
                               (struct hs_fields){q->tags, q->tags + q->tags_n}, q->for_prometheus);

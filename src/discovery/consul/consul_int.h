@@ -287,6 +287,7 @@ bool renders_init(struct hs_consul *s);
 /* Makes sure that a rendering of the topic is under way. */
 bool renders_start(struct hs_consul *s, struct topic *t);
 void renders_fini(struct hs_consul *s);
+bool renders_has_list(const struct query *q, const struct hs_topo *t);
 /* Takes the result of the topic's rendering, if that is done. */
 void renders_collect(struct hs_consul *s, struct topic *t);
 

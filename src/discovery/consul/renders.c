@@ -15,6 +15,12 @@ struct order {
     char key[];
 };
 
+bool renders_has_list(const struct query *q, const struct hs_topo *t)
+{
+    return hs_catalog_can_answer(
+        t, q->endpoint <= CATALOG_SERVICE ? hs_fields_get(q->key, "name=", "") : NULL);
+}
+
 static struct tag_memo *memo_of(struct hs_consul *s, const struct order *o)
 {
     uint64_t query = hs_catalog_hash(0, o->key, o->key_n);
@@ -45,7 +51,7 @@ static struct hs_rendered render(void *server, void *args, struct hs_quota *quot
     if (needs_copy(&q, view->topo, memo))
         view = hs_published_detach(view);
     struct hs_rendered text = {.error = view == NULL ? HS_RENDER_NO_MEMORY : HS_CATALOG_NO_LIST};
-    if (view != NULL && view->topo->has_list) {
+    if (view != NULL && renders_has_list(&q, view->topo)) {
         struct source from = {view->topo, &view->conf, hs_catalog_namesakes(view->topo),
                               s->node.registry, memo};
         struct body body = lists_render(&from, &q, quota);

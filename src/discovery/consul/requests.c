@@ -171,13 +171,13 @@ static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, cons
 }
 
 /* The snapshot hides the instances of a member that has left. */
-static bool can_answer(const struct hs_consul *s, enum endpoint endpoint,
+static bool can_answer(const struct hs_consul *s, const struct query *query,
                        const struct hs_published *view)
 {
     bool has_own = s->node.first_change == 0 && !view->topo->nodes[0].has_left &&
                    !hs_published_is_stale(view, hs_clock().mono);
-    return endpoint >= AGENT_SELF ||
-           (has_own && (endpoint >= AGENT_SERVICES || view->topo->has_list));
+    return query->endpoint >= AGENT_SELF ||
+           (has_own && (query->endpoint >= AGENT_SERVICES || renders_has_list(query, view->topo)));
 }
 
 /* With an index of 0, the request waits for its topic's rendering instead of a change. */
@@ -261,7 +261,7 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
     if (query->endpoint == FABIO_KEYS)
         return may_block(s, q, query) ? block(s, q, query->wait_ms, query->index)
                                       : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
-    if (!can_answer(s, query->endpoint, view))
+    if (!can_answer(s, query, view))
         return send_unavailable(q, query->endpoint >= AGENT_SERVICES && s->node.first_change != 0
                                        ? "this node has just started, and is loading its instances"
                                        : HS_CATALOG_NO_LIST);

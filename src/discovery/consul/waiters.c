@@ -60,7 +60,7 @@ static bool has_news(struct hs_consul *s, struct request *q, const struct hs_pub
         return true;
     if (q->index == 0)
         return t->next_text == NULL || t->edition.version >= q->version;
-    if (!view->topo->has_list || t->index != q->index)
+    if (!renders_has_list(&t->query, view->topo) || t->index != q->index)
         return true;
     if ((!has_changed && !t->is_long) || t->next_text != NULL ||
         topics_is_current(&s->topics, t, view->topo))

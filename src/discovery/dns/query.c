@@ -49,6 +49,12 @@ static void follow_aliases(struct reply *r, const struct hs_published *view)
     }
 }
 
+/* True for a name that is not of a service. */
+static bool has_instances(const struct zone_entry *e)
+{
+    return e->query.service == NULL || hs_catalog_passing(e->query.service) > 0;
+}
+
 static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const union peer *from)
 {
     const struct hs_published *view = r->dns->view;
@@ -62,6 +68,8 @@ static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const
     if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->dns->now))
         return HS_DNS_SERVFAIL;
     bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry);
+    if (view->topo->exclusion == HS_EXCLUDED_REJECTED && !(exists && has_instances(&entry)))
+        return HS_DNS_SERVFAIL;
     r->name_off = LDNS_HEADER_SIZE;
     r->domain_off = LDNS_HEADER_SIZE + q->name_n - ldns_rdf_size(r->dns->domain);
     r->zone_memories = view->conf.service_prefer_zone ? r->dns->zone_memories : NULL;

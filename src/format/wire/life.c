@@ -30,7 +30,8 @@ static bool find(const struct hs_view *v, uint32_t type, struct hs_ext *ext)
 
 static uint32_t flags_of(const struct hs_life_ext *life)
 {
-    uint32_t grace = (life->grace_ms + GRACE_UNIT_MS - 1) / GRACE_UNIT_MS;
+    uint32_t grace =
+        life->has_left ? (life->grace_ms + GRACE_UNIT_MS - 1) / GRACE_UNIT_MS : life->predecessor;
 
     return (life->has_left ? FLAG_LEFT : 0U) | (life->is_invited ? FLAG_INVITED : 0U) |
            (life->is_throttled ? FLAG_THROTTLED : 0U) |
@@ -65,7 +66,12 @@ struct hs_life_ext wire_life_of(struct hs_ext ext)
     life.has_left = (hs_get32(ext.data + L_FLAGS) & FLAG_LEFT) != 0;
     life.is_throttled = (hs_get32(ext.data + L_FLAGS) & FLAG_THROTTLED) != 0;
     life.leaves_after_grace = (hs_get32(ext.data + L_FLAGS) & FLAG_LEAVES_AFTER_GRACE) != 0;
-    life.grace_ms = (hs_get32(ext.data + L_FLAGS) >> GRACE_SHIFT & GRACE_MASK) * GRACE_UNIT_MS;
+    uint32_t grace = hs_get32(ext.data + L_FLAGS) >> GRACE_SHIFT & GRACE_MASK;
+
+    if (life.has_left)
+        life.grace_ms = grace * GRACE_UNIT_MS;
+    else if (grace <= HS_PREDECESSOR_INTERRUPTED)
+        life.predecessor = (enum hs_predecessor)grace;
     life.hold_s = (uint16_t)(hs_get32(ext.data + L_FLAGS) >> HOLD_SHIFT);
     for (size_t i = 0; i < HS_KEYS_MAX && L_KEYS + (i + 1) * KEY_LEN <= ext.len; i++)
         life.keys.v[i] = hs_get32(ext.data + L_KEYS + i * KEY_LEN);

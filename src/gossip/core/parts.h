@@ -199,6 +199,10 @@ struct own {
     bool leaves_after_grace;
     uint32_t grace_ms;
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
+    enum hs_predecessor predecessor;
+    bool has_joined;         /* so a member has heard of the predecessor */
+    uint32_t former_process; /* before this process found itself copied, or 0 */
+    bool is_copied;          /* that finding is new; handled at the end of the step */
     struct hs_node_id inviter;
     char self_report[HS_HOSTNAME_MAX + 1]; /* self_report.h; the core does not read it */
 };

@@ -301,6 +301,8 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
         core_slotless_show(c, t);
     t->is_fleet = is_fleet(c);
     t->life = c->own.life;
+    t->exclusion = hs_core_exclusion(c);
+    t->is_cut_off = c->fleet.is_cut_off;
     t->is_rejected = c->fleet.is_rejected;
     t->was_removed = c->fleet.was_removed;
     t->clones_n = c->fleet.clones_n;
@@ -354,6 +356,7 @@ void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct h
     core_show_node(c, SELF, (const uint16_t[]){0}, t);
     t->nodes_n = 1;
     core_contacts_show(c, t);
+    t->last_stream = core_tree_open_stream(c);
     hs_core_epochs(c, &t->current_epoch, &t->last_vote_epoch);
 }
 

@@ -168,6 +168,8 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         atomic_fetch_add(&o->leaves_n, 1);
         break;
     case HS_ACT_NOTE:
+        if (a->note.what == HS_NOTE_CLONED)
+            hs_net_renew_keyring(o->net, a->note.id.hex, HS_ID_LEN);
         if (!owner_meet_told(o, a))
             owner_note(o, a);
         break;

@@ -102,14 +102,23 @@ static const struct note_text texts[HS_NOTES] = {
     [HS_NOTE_EARLIER_SKIPPED] = {HS_LOG_DEBUG,
                                  "Skipped messages that were published before this node joined.",
                                  NULL},
+    [HS_NOTE_MAY_HAVE_MISSED] = {HS_LOG_VERBOSE,
+                                 "Subscribers of this node may have missed messages that node %n "
+                                 "published.",
+                                 NULL},
+    [HS_NOTE_COPIED] = {HS_LOG_WARNING,
+                        "The fleet has a record or a message of this process that it never wrote: "
+                        "its memory was cloned, or reverted to a snapshot. Starting a new stream.",
+                        NULL},
     [HS_NOTE_UNLISTED] = {HS_LOG_WARNING,
                           "The fleet has reaped or forgotten this node. Discarding the member list "
                           "and joining again.",
                           NULL},
-    [HS_NOTE_CLONED] = {HS_LOG_WARNING,
-                        "Another process runs with a copy of this node's nodes.conf. This node "
-                        "takes the new ID %n.",
-                        NULL},
+    [HS_NOTE_CLONED] =
+        {HS_LOG_WARNING,
+         "Another process runs with a copy of this node's nodes.conf or memory. This node "
+         "takes the new ID %n.",
+         NULL},
     [HS_NOTE_UNSTABLE] =
         {HS_LOG_NOTICE,
          "Node %n is unstable: it keeps failing, and is held down until it has been steady for "

@@ -112,6 +112,18 @@ static bool refuses_ask(struct hs_owner *o, struct hs_request *req)
     return is_ask(req) && owner_ask_refuse(o, req);
 }
 
+/* Fails the request's remaining messages if they cannot be published. */
+static bool refuses(struct hs_owner *o, struct hs_request *req)
+{
+    enum hs_exclusion exclusion = hs_core_exclusion(o->core);
+
+    if (is_ask(req) || exclusion == HS_INCLUDED)
+        return refuses_ask(o, req);
+    owner_request_refuse(req);
+    req->err = exclusion == HS_EXCLUDED_LEFT ? HS_CMD_ERR_LEFT : HS_CMD_ERR_REJECTED;
+    return true;
+}
+
 /* Other members might not get a further message. The client waits until the process ends, because
  * a client that was closed earlier would reconnect to this process. */
 static bool is_ending(const struct hs_owner *o)
@@ -122,7 +134,7 @@ static bool is_ending(const struct hs_owner *o)
 /* Returns false if some of the request's messages must wait in the queue of publishers. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
-    while (req->cmd.publish.n > 0 && !refuses_ask(o, req)) {
+    while (req->cmd.publish.n > 0 && !refuses(o, req)) {
         if (is_ask(req) && owner_ask_park(o, req))
             return true;
         if (is_ending(o) || !publish_part(o, req))

@@ -137,7 +137,7 @@ size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_
 
 static void put_last_stream(struct hs_buffer *w, const struct hs_topo_stream *s)
 {
-    if (s->messages_n == 0)
+    if (s->incarnation == 0 && s->messages_n == 0)
         return;
     put_number(w, " hearsayStream ", s->incarnation);
     put_number(w, ",", s->messages_n);

@@ -68,6 +68,7 @@ static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *mes
     r->last = number;
     r->first = r->first == 0 ? number : r->first;
     r->accounted_n++;
+    r->later_n += number > r->excused;
     r->owed_n += number > p->owed_after;
     if (number < p->first)
         return;
@@ -97,6 +98,7 @@ void pubsub_started(struct hs_sim *s, uint32_t i)
     s->nodes[i].publisher.stop_at = 0;
     s->nodes[i].publisher.warnings_n = 0;
     s->nodes[i].publisher.unnamed_n = 0;
+    s->nodes[i].listener = (struct listener){.alarms_n = s->nodes[i].listener.alarms_n};
     for (uint32_t from = 0; from < s->n; from++) {
         struct receipt *receipts = s->nodes[from].publisher.receipts;
         if (receipts != NULL)
@@ -205,6 +207,7 @@ void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_act_missed *m)
 {
     uint32_t from = ids_find(s, (const uint8_t *)m->publisher.hex);
 
+    gaps_reported(s, i, m);
     s->nodes[i].publisher.warnings_n += m->messages_n > 0;
     if (m->publisher.hex[0] == '\0')
         s->nodes[i].publisher.unnamed_n += m->messages_n;

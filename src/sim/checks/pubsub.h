@@ -15,6 +15,8 @@ struct receipt {          /* of one publisher's messages, at one receiver */
     uint32_t missed_n;    /* messages that this process has skipped */
     uint32_t accounted_n; /* messages that this process has delivered or reported */
     uint32_t first;       /* that this process has delivered; 0 for none */
+    uint32_t excused;     /* this process is owed no message up to this number (gaps.c) */
+    uint32_t later_n;     /* delivered messages after `excused` */
     bool is_late;         /* this process became a member after the publisher's first message */
 };
 

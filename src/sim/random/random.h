@@ -27,6 +27,7 @@ void random_upgrades_scenario(struct writer *w, uint64_t seed);
 void random_boots_scenario(struct writer *w, uint64_t seed);
 void random_churn_scenario(struct writer *w, uint64_t seed);
 void random_gray_scenario(struct writer *w, uint64_t seed);
+void random_gaps_scenario(struct writer *w, uint64_t seed);
 void random_hosts_scenario(struct writer *w, uint64_t seed);
 void random_large_scenario(struct writer *w, uint64_t seed);
 void random_maintenance_scenario(struct writer *w, uint64_t seed);

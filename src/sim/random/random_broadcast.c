@@ -24,6 +24,7 @@ static const uint64_t ZONES_FROM = 14000000000000000;
 static const uint64_t ASKS_FROM = 15000000000000000;
 static const uint64_t PUBLISHERS_FROM = 18000000000000000;
 static const uint64_t RESTARTS_FROM = 19000000000000000;
+static const uint64_t GAPS_FROM = 19900000000000000;
 
 /* Does the fault to the nodes from `first` on. Returns how many of the nodes stay reachable. */
 static uint32_t fault(struct writer *w, uint32_t first)
@@ -86,7 +87,9 @@ static void put_scenario(struct writer *w, uint64_t seed)
 
 void random_broadcast_scenario(struct writer *w, uint64_t seed)
 {
-    if (seed >= RESTARTS_FROM)
+    if (seed >= GAPS_FROM)
+        random_gaps_scenario(w, seed);
+    else if (seed >= RESTARTS_FROM)
         random_restarts_scenario(w, seed);
     else if (seed >= PUBLISHERS_FROM)
         random_publishers_scenario(w, seed);

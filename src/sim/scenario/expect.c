@@ -371,6 +371,8 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
     if (!known)
         holds = pubsub_is_quiet(s, &w, &known, why, n);
     if (!known)
+        holds = gaps_hold(s, &w, &known, why, n);
+    if (!known)
         holds = questions_hold(s, &w, &known, why, n);
     if (!known)
         holds = recovery_holds(s, &w, q.set, &known, why, n);

@@ -207,7 +207,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else if (is(verb, "upgrade")) {
         known = upgrades_apply(s, w, set);
     } else if (fleet_is_statement(verb)) {
-        s->has_clones |= is(verb, "clone");
+        s->has_clones |= is(verb, "clone") || is(verb, "fork");
         known = fleet_apply(s, w, set);
     } else if (instances_is_statement(verb)) {
         answers_start(s);

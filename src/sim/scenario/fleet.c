@@ -53,6 +53,7 @@ void fleet_next(struct hs_sim *s)
         if (!n->running)
             continue;
         fleet_seen(s, i);
+        gaps_turn(s, i);
         if (n->fleet.has_left)
             upgrades_exit(s, i);
         else if (!n->fleet.is_configured && s->now > n->paused_until &&
@@ -115,6 +116,14 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
         }
     } else if (is(verb, "renumber")) {
         renumber(s, i);
+    } else if (is(verb, "snapshot")) {
+        memories_take(s, i);
+    } else if (is(verb, "revert") || is(verb, "fork")) {
+        const struct memory *m = s->nodes[is(verb, "fork") ? source : i].memory;
+        if (m != NULL && s->addr_node[n->addr] == i) {
+            s->killed[i] = 0;
+            memories_resume(s, i, m);
+        }
     } else if (is(verb, "backup")) {
         hs_topo_destroy(n->fleet.backup);
         n->fleet.backup = read_disk(s, i);
@@ -133,10 +142,10 @@ bool fleet_is_statement(const char *verb)
 {
     return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
            is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber") ||
-           is(verb, "measure");
+           is(verb, "measure") || is(verb, "snapshot") || is(verb, "revert") || is(verb, "fork");
 }
 
-/* "VERB SET", or "clone NODE to SET". */
+/* "VERB SET", or "clone|fork NODE to SET". */
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
     if (is(w->w[0], "measure")) {
@@ -146,7 +155,7 @@ bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
         recovery_start(s);
         return w->n == 1;
     }
-    uint32_t skipped_n = is(w->w[0], "clone") ? 3 : 1;
+    uint32_t skipped_n = is(w->w[0], "clone") || is(w->w[0], "fork") ? 3 : 1;
     int64_t source = 0;
 
     if (s->opts.reap_after_ms == 0 || (skipped_n == 3 && !words_number(w->w[1], &source)) ||

@@ -61,6 +61,8 @@ void upgrades_exit(struct hs_sim *s, uint32_t i)
         save_checkpoint(s, i);
     if (s->nodes[i].disk.was_cleaned && s->nodes[i].disk.written == NULL)
         disk_save_first(s, i); /* the daemon's last review */
+    if (s->nodes[i].publisher.last > 0)
+        disk_save_last(s, i);
     world_stop(s, i, false);
 }
 

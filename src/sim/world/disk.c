@@ -70,6 +70,8 @@ static void hold(struct hs_sim *s, uint32_t i, struct snap *k)
     struct hs_topo *t = s->scratch;
 
     hs_core_saved_topology(s->nodes[i].core, clocks_now(s, i), t);
+    if (s->nodes[i].fleet.has_left)
+        t->last_stream = hs_core_last_stream(s->nodes[i].core);
     leave_out_handshakes(t);
     k->packed = disk_pack(&s->known, t);
     k->config_epoch = t->nodes[0].config_epoch;
@@ -136,6 +138,16 @@ void disk_save_first(struct hs_sim *s, uint32_t i)
     hold(s, i, k);
     put(&s->nodes[i].disk.written, k);
     put(&s->nodes[i].disk.synced, k);
+}
+
+/* A clean stop saves the end of a fleet member's stream, and overtakes any other save. */
+void disk_save_last(struct hs_sim *s, uint32_t i)
+{
+    struct disk *d = &s->nodes[i].disk;
+
+    drop(d->writing);
+    d->writing = NULL;
+    disk_save_first(s, i);
 }
 
 void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)

@@ -39,6 +39,7 @@ struct packed {
     char *tags;                /* the node's own */
     uint32_t nodes_n, runs_n, migrating_n, importing_n;
     uint64_t current_epoch, last_vote_epoch;
+    struct hs_topo_stream last_stream;
 };
 
 static struct packed *allocate(const struct hs_topo *t)
@@ -138,6 +139,7 @@ struct packed *disk_pack(struct identities *known, const struct hs_topo *t)
 
     p->current_epoch = t->current_epoch;
     p->last_vote_epoch = t->last_vote_epoch;
+    p->last_stream = t->last_stream;
     p->nodes_n = t->nodes_n;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
@@ -188,6 +190,7 @@ struct hs_topo *disk_unpack(const struct identities *known, const struct packed 
     t->nodes_n = p->nodes_n;
     t->current_epoch = p->current_epoch;
     t->last_vote_epoch = p->last_vote_epoch;
+    t->last_stream = p->last_stream;
     for (uint32_t i = 0; i < p->nodes_n; i++)
         unpack_node(known, &p->nodes[i], &t->nodes[i]);
     t->nodes[0].tags = hs_topo_string(t, p->tags);

@@ -350,6 +350,16 @@ static void state(struct hs_events *w, const struct hs_topo *o, const struct hs_
     events_tell(w, &l);
 }
 
+static void cut_off(struct hs_events *w, const struct hs_topo *o, const struct hs_topo *n)
+{
+    struct line l;
+    if (o->is_cut_off == n->is_cut_off)
+        return;
+    line_begin(&l, n->is_cut_off ? HS_EVENTS_CUT_OFF : HS_EVENTS_CUT_OFF_OVER);
+    line_id(&l, "node", &n->nodes[0].id);
+    events_tell(w, &l);
+}
+
 void events_diff(struct hs_events *w, const struct look *k)
 {
     struct hs_topo_changes changes = changes_of(k);
@@ -370,4 +380,5 @@ void events_diff(struct hs_events *w, const struct look *k)
             went(w, k, &k->old->nodes[i]);
     }
     state(w, k->old, k->new);
+    cut_off(w, k->old, k->new);
 }

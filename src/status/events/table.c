@@ -50,6 +50,11 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_EPOCH] = {"+epoch", ABOUT "old new", false, "A node's config epoch changed."},
     [HS_EVENTS_STATE] = {"+state", "old new slots_ok slots_pfail slots_fail size", true,
                          "The cluster state changed between ok and fail."},
+    [HS_EVENTS_CUT_OFF] = {"+cut-off", "node", false,
+                           "This fleet member cannot hear half or more of its fleet, so messages "
+                           "may be late or lost."},
+    [HS_EVENTS_CUT_OFF_OVER] = {"-cut-off", "node", false,
+                                "This fleet member is no longer cut off."},
     [HS_EVENTS_ADDRESS] = {"+address", ABOUT "old new", false, "A node's address changed."},
     [HS_EVENTS_NAME] = {"+name", ABOUT "old new old_hostname new_hostname", false,
                         "A node's announced name or host name changed."},
@@ -138,8 +143,8 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
          "A `join` address was not used, because it belongs to a different cluster."},
     [HS_EVENTS_MISSED] = {"+missed", "node n", true,
                           "This node's subscribers will never get n messages that were published "
-                          "on 'node'; '-' means that the publisher is unknown. n is 0 if clients "
-                          "subscribed before this member joined, and may have missed any number."},
+                          "on 'node'; '-' means that the publisher is unknown. n is 0 if they "
+                          "may have missed any number of messages, or none."},
     [HS_EVENTS_LOST] = {"+lost", "n", true, "This listener was too slow and missed n events."},
 #define CONDITION(problem, event, counter, keys, traits, begin, end, evidence) \
     [HS_EVENTS_##problem] = {"+" event, keys, ((traits)&HS_TRAIT_URGENT) != 0, begin}, \

@@ -64,7 +64,7 @@ static const char *read_question(const struct listing *l, struct question *q)
         }
     }
     q->services = hs_catalog_select(q->topo, is_named ? name : NULL, &q->services_n);
-    return q->topo->has_list ? NULL : HS_CATALOG_NO_LIST;
+    return hs_catalog_can_answer(q->topo, is_named ? name : NULL) ? NULL : HS_CATALOG_NO_LIST;
 }
 
 static bool has_tags(const void *question, const struct hs_instance *in)

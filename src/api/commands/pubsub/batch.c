@@ -86,11 +86,13 @@ static void put(struct commands_request *r, const struct hs_arg *channel,
 
 static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
-    uint32_t left = r->base.err == HS_CMD_ERR_STOPPING ? (uint32_t)r->base.number : 0;
+    uint32_t left = r->base.err != HS_CMD_OK ? (uint32_t)r->base.number : 0;
     for (uint32_t i = 0; i < r->batch->n - left; i++)
         hs_resp_int(out, r->batch->receivers[i].n);
-    if (left > 0)
+    if (left > 0 && r->base.err == HS_CMD_ERR_STOPPING)
         commands_stopping(s);
+    for (; left > 0 && r->base.err != HS_CMD_ERR_STOPPING; left--)
+        commands_publish_excluded(s, r->base.err);
 }
 
 struct commands_request *commands_batch_open(struct call *c, size_t first,

@@ -5,6 +5,7 @@
  * reply is how many clients of this node got the message. */
 #include "ask.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static enum topic_kind kind_of(const struct call *c)
@@ -52,17 +53,34 @@ static void confirm(struct call *c, const struct hs_arg *name)
     hs_resp_int(&out, shown_n(c->s, kind_of(c)));
 }
 
+/* A cache that subscribes during a partition has missed the event that began it. */
+static void repeat_cut_off(struct call *c, const struct hs_arg *channel)
+{
+    static const char name[] = EVENTS_PREFIX "+cut-off";
+    struct hs_resp_sink out = push_sink(c->s);
+    char text[sizeof("node=") + HS_ID_LEN];
+    if (channel->n != sizeof(name) - 1 || memcmp(channel->p, name, channel->n) != 0)
+        return;
+    snprintf(text, sizeof(text), "node=%.*s", HS_ID_LEN, c->view->topo->nodes[0].id.hex);
+    hs_resp_push(&out, 3);
+    hs_resp_bulk_str(&out, "message");
+    hs_resp_bulk_str(&out, name);
+    hs_resp_bulk_str(&out, text);
+}
+
 /* ---- subscribing ---- */
 
 void commands_cmd_subscribe(struct call *c)
 {
     enum topic_kind kind = kind_of(c);
-    if (kind == TOPIC_SHARD && !commands_shard_served(c))
+    if (kind == TOPIC_SHARD ? !commands_shard_served(c) : !commands_may_subscribe(c, kind))
         return;
     for (size_t i = 1; i < c->argc; i++) {
         if (!commands_subscribe(c, kind, &c->argv[i]))
             return;
         confirm(c, &c->argv[i]);
+        if (kind == TOPIC_CHANNEL && c->view->topo->is_cut_off)
+            repeat_cut_off(c, &c->argv[i]);
     }
 }
 

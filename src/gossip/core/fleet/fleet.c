@@ -34,7 +34,8 @@ static void take_new_id(struct hs_core *c)
     for (uint32_t i = 0; i < c->opts.links_max; i++)
         if (c->links[i].up)
             core_close(c, (struct hs_link){i, c->links[i].gen});
-    core_tree_yield_id(c);
+    core_tree_end_own(c);
+    fleet_stir_randomness(c);
     core_overlay_stop(c);
     core_random_id(c, &id);
     core_random_id(c, &shard);
@@ -159,6 +160,8 @@ static void finish_leave(struct hs_core *c)
     drop_members(c);
     if (c->mesh.tree != NULL)
         core_tree_stop(c);
+    c->saves.members_n = 0; /* the end of the stream is saved at once */
+    core_want_save(c);
 }
 
 /* Whether a healthy neighbour's record has arrived, which shows that it lists this node. */
@@ -177,14 +180,16 @@ void core_fleet_step_end(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
+    if (c->own.is_copied)
+        fleet_renew_process(c);
     if (f->is_cloned) {
         take_new_id(c);
     } else if (f->is_unlisted) {
-        f->was_removed = f->was_ever_removed = true;
+        f->was_removed = f->was_ever_removed = f->was_apart = true;
         core_note(c, HS_NOTE_UNLISTED, HS_NIL, HS_NIL, 0);
         drop_members(c);
     }
-    f->is_cloned = f->is_unlisted = false;
+    c->own.is_copied = f->is_cloned = f->is_unlisted = false;
     if (c->hdr_due)
         core_hdr_build(c); /* a fleet member promises nothing that has to be on disk first */
     if (c->own.life == HS_LIFE_DRAINING)

@@ -85,6 +85,13 @@ struct attempt {
     int64_t started_at;
 };
 
+/* What a seed has done instead of admitting this node (exclusion.c). */
+enum rejection {
+    REJECTION_NONE,
+    REJECTION_POSSIBLE, /* it has closed the connection, or has answered and sent no record */
+    REJECTION_CERTAIN,  /* it has other keys, or belongs to another fleet */
+};
+
 struct join {
     struct hs_seed seeds[HS_SEEDS_MAX], referrals[REFERRALS_MAX];
     uint32_t seeds_n, referrals_n;
@@ -92,6 +99,9 @@ struct join {
     struct hs_topo_seeds results;
     bool has_other_seed;         /* the current round has found a seed to wait for */
     bool is_seed;                /* the current round has found this node */
+    enum rejection rejection;    /* the strongest of the current round */
+    bool was_turned_away;        /* in the previous round */
+    bool is_rejected;            /* see HS_EXCLUDED_REJECTED */
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t group_ix, contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
@@ -152,6 +162,7 @@ struct own_address {
     char lost_ip[HS_IP_LEN];   /* the last working address that has left the host */
     char candidates[CANDIDATES_MAX][HS_IP_LEN]; /* may include `ip`; the best comes first */
     uint32_t candidates_n;
+    int64_t moved_at; /* when `ip` last changed */
     struct address_test test;
 };
 
@@ -206,7 +217,10 @@ struct fleet {
     struct own_address address;
     uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 
-    uint32_t rival; /* the last other process seen using this node's ID */
+    bool is_cut_off; /* see hs_topo.is_cut_off */
+    bool was_apart;  /* this node has reaped members that probably ran, and none has returned */
+    uint32_t rival;  /* the last other process seen using this node's ID */
+    bool has_outbid_twice; /* that process */
     uint32_t clones_n;
     bool was_removed;            /* the fleet removed this node, which has not rejoined yet */
     bool was_ever_removed;       /* as was_removed, but a rejoin does not clear it */

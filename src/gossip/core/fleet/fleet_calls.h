@@ -2,6 +2,7 @@
 #ifndef HEARSAY_CORE_FLEET_CALLS_H
 #define HEARSAY_CORE_FLEET_CALLS_H
 
+#include "fleet/life/life_calls.h"
 #include "fleet/life/lifecycle.h"
 #include "overlay/overlay.h"
 
@@ -221,10 +222,9 @@ void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m
 void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                            const struct message *m);
 void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame);
+struct hs_life_ext fleet_life_of(const struct hs_item *item);
 bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item);
 bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const struct hs_item *status);
-void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
-                           const struct hs_item *status);
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status);
 
 /* review.c */
@@ -350,47 +350,5 @@ void fleet_send_heartbeats(struct hs_core *c, bool tests_all);
 void fleet_zone_link_suppress(struct hs_core *c, struct neighbour *n);
 void fleet_zone_link_beat(struct hs_core *c);
 void fleet_review_zone_losses(struct hs_core *c);
-
-/* life/attempts.c */
-bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
-bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
-void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
-void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
-void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome);
-void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
-void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
-void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
-                            const struct message *m);
-void fleet_review_attempts(struct hs_core *c);
-
-/* life/join.c */
-void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
-void fleet_review_join(struct hs_core *c);
-
-/* life/list.c */
-uint32_t fleet_awaited_n(const struct hs_core *c);
-void core_fleet_list_reset(struct hs_core *c);
-void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
-void fleet_review_list(struct hs_core *c);
-
-/* life/own_life.c */
-void core_life_event(struct hs_core *c, enum life_event event);
-
-/* life/reaper.c */
-void core_reap(struct hs_core *c);
-void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms);
-
-/* life/restarts.c */
-void fleet_review_graces(struct hs_core *c);
-void core_fleet_resume(struct hs_core *c, int64_t grace_ms);
-void fleet_end_catching_up(struct hs_core *c);
-void fleet_review_restart(struct hs_core *c);
-void fleet_restart_table_arrived(struct hs_core *c, uint16_t sender);
-void fleet_restart_beat(struct hs_core *c);
-bool fleet_is_rejoining(const struct hs_core *c);
-
-/* life/saved_contacts.c */
-void fleet_contacts_beat(struct hs_core *c);
-void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 
 #endif

@@ -153,7 +153,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
         core_fleet_closing(c, ix);
 }
 
-static struct hs_life_ext life_of(const struct hs_item *item)
+struct hs_life_ext fleet_life_of(const struct hs_item *item)
 {
     struct hs_record_fields fields = {0};
 
@@ -166,7 +166,7 @@ static struct hs_life_ext life_of(const struct hs_item *item)
 bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item)
 {
     uint32_t name =
-        c->conf.cluster_name != 0 && c->conf.admits_unnamed ? life_of(item).cluster_name : 0;
+        c->conf.cluster_name != 0 && c->conf.admits_unnamed ? fleet_life_of(item).cluster_name : 0;
 
     return name != 0 && name != c->conf.cluster_name;
 }
@@ -178,34 +178,11 @@ bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const stru
         return false;
     if (c->conf.cluster_name == 0 || status == NULL)
         return true;
-    uint32_t reap_after_ms = life_of(item).reap_after_ms;
+    uint32_t reap_after_ms = fleet_life_of(item).reap_after_ms;
 
     return reap_after_ms == 0 ||
            (life_admits_down(status->down_ms, reap_after_ms, c->conf.node_timeout_ms) &&
             !core_table_is_nearly_full(c, c->members.n + 1));
-}
-
-/* Handles a received record that carries this node's own ID. */
-void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
-                           const struct hs_item *status)
-{
-    struct fleet *f = &c->fleet;
-
-    if (!is_fleet(c) || item->number < c->mesh.entries[SELF].version ||
-        item->number <= c->mesh.heard_version)
-        return;
-    struct hs_life_ext life = life_of(item);
-    struct life_rival rival = {.is_down = status != NULL || life.has_left,
-                               .was_outbid = life.process == f->rival,
-                               .uptime_ms = c->now.mono.ms - c->state.started_at,
-                               .timeout_ms = c->conf.node_timeout_ms};
-
-    if (life.reap_after_ms == 0 || life.process == c->own.process)
-        return;
-    f->is_cloned = f->is_cloned || (life_yields(&rival) && !core_is_departing(c));
-    f->rival = life.process;
-    c->mesh.heard_version = item->number;
-    c->mesh.must_refute = true;
 }
 
 /* Detects that a neighbour has acknowledged this node's leave, which it does by relaying the

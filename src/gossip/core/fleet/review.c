@@ -47,6 +47,7 @@ static void review(struct hs_core *c)
     fleet_review_watches(c, fleet_review_successors(c));
     fleet_review_search(c);
     fleet_review_list(c);
+    fleet_review_cut_off(c);
 }
 
 static int64_t review_at(const struct hs_core *c)

@@ -61,6 +61,7 @@ uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
                  .hold_s = c->own.hold_s,
                  .grace_ms = core_is_departing(c) ? c->own.grace_ms : 0,
                  .leaves_after_grace = core_is_departing(c) && c->own.leaves_after_grace,
+                 .predecessor = c->own.predecessor,
                  .keys = past_of(c, SELF)->keys,
              });
 }

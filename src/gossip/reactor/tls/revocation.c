@@ -26,3 +26,9 @@ void revoke_links(struct hs_reactor *r)
         }
     }
 }
+
+void hs_net_renew_keyring(struct hs_net *n, const void *unique, size_t len)
+{
+    if (n->conf.keyring != NULL)
+        hs_keyring_renew(n->conf.keyring, unique, len);
+}

@@ -36,6 +36,7 @@ void fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source
         return;
     hs_wire_ip((const uint8_t *)ip, a->ip);
     a->test = (struct address_test){0};
+    a->moved_at = c->now.mono.ms;
     if (a->is_announced)
         return;
     memcpy(c->conf.announce_ip, a->ip, HS_IP_LEN);

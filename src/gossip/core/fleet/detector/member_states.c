@@ -80,6 +80,7 @@ static void set_state(struct hs_core *c, uint16_t ix, enum member_state state)
         core_node_flags(c, ix, flags, (uint16_t)((HS_NODE_PFAIL | HS_NODE_FAIL) & ~flags));
         if (state != MEMBER_UNKNOWN)
             note_change(c, ix, old);
+        fleet_gaps_state(c, ix, old);
         if (old != MEMBER_SUSPECT ? state != MEMBER_SUSPECT : state != MEMBER_ALIVE)
             core_node_changed(c, ix);
     }
@@ -258,6 +259,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 {
     struct member *m = &c->fleet.members[ix];
 
+    fleet_gaps_record(c, ix, life);
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
     if (life->process != c->mesh.entries[ix].process && m->is_suspected && fleet_trusted_n(c) == 1)

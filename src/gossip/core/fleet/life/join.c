@@ -162,6 +162,7 @@ static void try_seeds(struct hs_core *c)
         j->results.is_only_seed = !j->results.is_only_seed;
         core_changed(c);
     }
+    fleet_judge_round(c);
     j->round_pause_ms = sooner(later(2 * j->round_pause_ms, FIRST_PAUSE_MS), ISOLATED_PAUSE_MS_MAX);
     j->round_at =
         c->now.mono.ms + fleet_jitter(c, is_member ? member_pause_ms(c) : j->round_pause_ms);

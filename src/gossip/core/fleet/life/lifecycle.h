@@ -18,9 +18,10 @@ enum hs_life life_next(enum hs_life life, enum life_event event);
 
 /* The evidence that another process has written a record with this node's ID. */
 struct life_rival {
-    bool is_down;    /* the record announces a leave, or has a suspect or failed status */
-    bool was_outbid; /* this node has already replaced a record of that process */
-    int64_t uptime_ms, timeout_ms;
+    bool is_down;      /* the record announces a leave, or has a suspect or failed status */
+    bool was_outbid;   /* this node has already replaced a record of that process */
+    int64_t uptime_ms; /* at the present address */
+    int64_t timeout_ms;
 };
 
 /* Whether this node takes a new ID. */

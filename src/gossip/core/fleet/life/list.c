@@ -153,7 +153,7 @@ static bool has_never_joined(const struct hs_core *c)
 /* A checkpoint lacks the members that have joined during the downtime. */
 bool hs_core_knows_audience(const struct hs_core *c)
 {
-    if (c->list.cut_until != 0)
+    if (c->list.cut_until != 0 || c->fleet.join.is_rejected)
         return false;
     return !is_fleet(c) ||
            (core_list_is_complete(c) && !c->fleet.restart.is_catching_up && !has_never_joined(c));

@@ -42,6 +42,11 @@ void fleet_review_graces(struct hs_core *c)
 void hs_core_follow_restart(struct hs_core *c)
 {
     c->fleet.list.peers_restart_until = c->now.mono.ms + EXCUSE_MS_MAX;
+    if (c->own.predecessor != HS_PREDECESSOR_UNKNOWN)
+        return;
+    c->own.predecessor = HS_PREDECESSOR_STOPPED;
+    c->mesh.must_refute = true;
+    c->mesh.own_at = c->now.mono.ms;
 }
 
 /* Call once a checkpoint is restored. The first record that any member gets must have the hold. */

@@ -40,6 +40,8 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
 
         /* Without a reply, the peer offers the next message as it would to any node. */
         tree_owe_now(c, s, tree_listeners(c, s) & ~(is_idle ? peer_bit(peer) : 0));
+    } else if ((a->flags & (HS_TREE_TICKETS | HS_TREE_ENDED)) == 0) {
+        tree_report_if_abandoned(c, s);
     }
     return s;
 }
@@ -88,7 +90,7 @@ static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
     if (a->key == own_key || a->key == ~own_key) {
         if (s != NULL && is_own(c->mesh.tree, s) && a->next <= s->next && !has_ended)
             return s;
-        if (!tree_own_heard(c, a))
+        if (!tree_own_heard(c, a) || c->own.is_copied)
             return NULL;
         s = tree_stream_find_exact(c->mesh.tree, a->key, a->incarnation);
     }
@@ -248,11 +250,13 @@ static void read_digest(struct hs_core *c, uint32_t peer, const struct hs_announ
 static void read_announcements(struct hs_core *c, uint32_t peer, const struct hs_view *v)
 {
     struct stream_digest digest = {0};
-    struct hs_announcement a;
+    struct hs_announcement a, previous = {0};
 
-    for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(v, &off, &a);)
+    for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(v, &off, &a); previous = a)
         if (!hs_announcement_is_short(&a))
             read_full(c, peer, &a);
+        else if (a.flags == HS_TREE_FINGERPRINT)
+            tree_fingerprint_read(c, &previous, &a);
         else if (a.flags == HS_TREE_BRIEF)
             read_brief(c, peer, &a);
         else if (a.flags == HS_TREE_DIGEST_PART || a.flags == HS_TREE_DIGEST)

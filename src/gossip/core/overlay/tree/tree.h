@@ -34,6 +34,7 @@ enum {
     WINDOW_MAX = 1 << 20,         /* largest send window: 200 MB/s at a 5 ms round trip */
     STUCK_MS = 2000,              /* publishers stop waiting for a peer stalled this long */
     REMEMBER_MS = 3600 * 1000,    /* how long to keep a departed publisher's last position */
+    PROCESS_TAGS = 1 << 16,       /* in a fleet, an incarnation's low bits name its process */
 };
 
 /* One peer's progress in one message stream, as far as this node knows. */
@@ -195,6 +196,7 @@ struct losses {
     int64_t due_at;      /* monotonic ms from which the next shared report may follow */
     int64_t named_until; /* monotonic ms when named_n starts again */
     uint32_t named_n;    /* reports with a publisher */
+    bool has_unknown;    /* a shared report of a possible loss is due */
 };
 
 /* A digest of the streams' positions (tree_introduction.c). */
@@ -332,6 +334,12 @@ static inline uint64_t tree_key_of(const struct hs_core *c, uint16_t node)
     return hs_wire_id_hash(0, c->hot[node].id.hex);
 }
 
+/* Only in a fleet. */
+static inline bool tree_is_of_process(uint64_t incarnation, uint32_t process)
+{
+    return process != 0 && incarnation % PROCESS_TAGS == process % PROCESS_TAGS;
+}
+
 /* The key of the stream's publisher. */
 static inline uint64_t tree_origin_of(const struct stream *s)
 {
@@ -409,12 +417,18 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
 void tree_stream_end(struct hs_core *c, struct stream *s);
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position);
 void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position, uint32_t len);
+void tree_report_if_abandoned(struct hs_core *c, const struct stream *s);
 
 /* tree_losses.c */
 void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n);
 bool tree_report_missed(struct hs_core *c, struct stream *s);
 bool tree_report_merged(struct hs_core *c);
 void tree_report_gap(struct hs_core *c, struct stream *s);
+
+/* tree_fingerprint.c */
+bool tree_fingerprint(const struct hs_core *c, const struct stream *s, struct hs_announcement *a);
+void tree_fingerprint_read(struct hs_core *c, const struct hs_announcement *about,
+                           const struct hs_announcement *a);
 
 /* tree_activity.c */
 bool tree_is_major(const struct tree *t, const struct stream *s);

@@ -19,6 +19,19 @@ static void add_role(struct hs_core *c, struct stream *s, uint32_t peer, struct 
     }
 }
 
+/* The publisher gets a fingerprint with every full announcement but its children's reports. */
+static uint32_t put_fingerprint(const struct hs_core *c, const struct stream *s, uint32_t peer,
+                                const struct hs_announcement *full, uint8_t *dst)
+{
+    struct hs_announcement a = {.flags = HS_TREE_FINGERPRINT, .has_path = true};
+    bool is_report = (full->flags & (HS_TREE_PARENT | HS_TREE_RESEND)) == HS_TREE_PARENT;
+
+    if (!core_may_have_clones(c) || !full->has_path || is_report || s->has_ended ||
+        s->key != tree_key_of(c, c->mesh.tree->peers[peer].node) || !tree_fingerprint(c, s, &a))
+        return 0;
+    return hs_wire_put_announcement(dst, &a);
+}
+
 static uint32_t put_full(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
 {
     const struct tree *t = c->mesh.tree;
@@ -50,7 +63,9 @@ static uint32_t put_full(struct hs_core *c, struct stream *s, uint32_t peer, uin
     a.flags |= (s->asked & bit) != 0 ? HS_TREE_ASK : 0;
     s->asked &= ~bit;
     s->told |= t->reads_paths & bit;
-    return hs_wire_put_announcement(dst, &a);
+    uint32_t len = hs_wire_put_announcement(dst, &a);
+
+    return len + put_fingerprint(c, s, peer, &a, dst + len);
 }
 
 static uint32_t put_short(uint8_t *dst, uint8_t flags, uint64_t key, uint64_t next)

@@ -24,6 +24,10 @@ bool core_tree_has_readers(const struct hs_core *c);
 
 /* tree_streams.c */
 void core_tree_member_leaves(struct hs_core *c, uint16_t node);
+bool core_tree_has_open_stream(const struct hs_core *c, uint16_t node);
+
+/* tree_losses.c */
+void core_tree_may_have_missed(struct hs_core *c, uint16_t publisher);
 
 /* tree_supply.c */
 void core_tree_announce_active(struct hs_core *c);
@@ -37,7 +41,8 @@ void core_tree_send_batch(struct hs_core *c);
 
 /* tree_publish.c */
 void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n);
-void core_tree_yield_id(struct hs_core *c);
+void core_tree_end_own(struct hs_core *c);
+struct hs_topo_stream core_tree_open_stream(const struct hs_core *c);
 void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved);
 
 /* recv_run.c */

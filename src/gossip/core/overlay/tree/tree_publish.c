@@ -3,8 +3,6 @@
 
 enum { RUN_BYTES = 256 * 1024 }; /* size limit of a batch; a longer message is sent alone */
 
-enum { PROCESS_TAGS = 1 << 16 };
-
 /* The limit for accepted stream incarnations, so that a successor's number cannot overflow. */
 static const uint64_t INCARNATION_MAX = HS_TREE_NUMBER_MAX - 2 * (uint64_t)PROCESS_TAGS;
 
@@ -29,6 +27,7 @@ bool tree_may_be_echo(const struct hs_core *c, const struct stream *s)
     if (s->key != tree_key_of(c, SELF))
         return false;
     return !core_may_have_clones(c) || s->born_at <= c->state.started_at ||
+           tree_is_of_process(s->incarnation, c->own.former_process) ||
            (int64_t)(s->incarnation / PROCESS_TAGS) <= started_wall_ms;
 }
 
@@ -51,6 +50,10 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
     source->is_shared = false;
     if (!has_tickets)
         t->confirmed = t->window.last_mark = 0;
+    if (!has_tickets && core_may_have_clones(c)) {
+        c->saves.members_n = 0; /* core_tree_open_stream() is saved at once */
+        core_want_sync(c);
+    }
     return s;
 }
 
@@ -130,10 +133,28 @@ static void rename_own(struct hs_core *c, struct stream *s)
 static void end_source(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
+    struct source_stream *source = &t->sources[s->has_tickets];
 
-    t->sources[s->has_tickets].place = 0;
+    source->place = 0;
+    if (source->incarnation_min <= s->incarnation)
+        source->incarnation_min = s->incarnation + 1;
     tree_stream_end(c, s);
     tree_owe_now(c, s, t->open);
+}
+
+/* Whether the announcement has a position or a stream of this process that it never wrote. */
+static bool is_unwritten(const struct hs_core *c, const struct hs_announcement *a)
+{
+    const struct tree *t = c->mesh.tree;
+    const struct stream *s = own_stream(t);
+    int64_t joined_wall_ms = c->now.wall.ms - (c->now.mono.ms - t->joined_at);
+
+    if (!core_may_have_clones(c) || !tree_is_of_process(a->incarnation, c->own.process))
+        return false;
+    if (s != NULL && s->incarnation == a->incarnation)
+        return a->next > s->next;
+    return a->incarnation >= t->sources[false].incarnation_min &&
+           (int64_t)(a->incarnation / PROCESS_TAGS) > joined_wall_ms;
 }
 
 /* A peer announces a stream of another process with this node's ID: a predecessor or a clone. Peers
@@ -148,27 +169,46 @@ bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a)
 
     if (a->incarnation >= INCARNATION_MAX)
         return false;
+    if (!has_tickets && is_unwritten(c, a))
+        c->own.is_copied = true;
     if (a->incarnation >= source->incarnation_min)
         source->incarnation_min = a->incarnation + 1;
     if (s == NULL || s->incarnation >= source->incarnation_min)
         return !has_tickets;
     if (!source->is_shared && (has_tickets || is_predecessor))
         rename_own(c, s);
-    else if (!has_tickets)
+    else if (!has_tickets && !c->own.is_copied) /* otherwise fleet_renew_process() ends it */
         end_source(c, s);
     return !has_tickets;
 }
 
-/* Ends this node's own streams when the node gives up an ID that another process also uses. */
-void core_tree_yield_id(struct hs_core *c)
+/* Ends this node's own streams, because another process has used their names. */
+void core_tree_end_own(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
 
-    if (own_stream(t) != NULL)
+    if (own_stream(t) != NULL) {
+        c->own.predecessor = HS_PREDECESSOR_INTERRUPTED;
         end_source(c, own_stream(t));
+    }
     if (source_of(t, true) != NULL)
         end_source(c, source_of(t, true));
     t->window.state = TURN_NONE;
+    if (t->streams_n > 0) /* that process's messages have passed for this node's own */
+        core_tree_may_have_missed(c, NIL16);
+}
+
+/* What a fleet member saves while it runs, so that its next process can report a crash. A report
+ * that no member has heard yet passes on to the next process. */
+struct hs_topo_stream core_tree_open_stream(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+    bool is_open = t != NULL && own_stream(t) != NULL && !core_is_departing(c);
+    bool owes_report = c->own.predecessor == HS_PREDECESSOR_INTERRUPTED && !c->own.has_joined;
+
+    return (struct hs_topo_stream){.incarnation = is_open       ? own_stream(t)->incarnation
+                                                  : owes_report ? 1
+                                                                : 0};
 }
 
 struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
@@ -178,7 +218,7 @@ struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
     int64_t ahead_ms = c->now.wall.ms - c->now.mono.ms;
 
     if (s == NULL || c->now.mono.ms - s->active_at >= REMEMBER_MS)
-        return (struct hs_topo_stream){0};
+        return core_may_have_clones(c) ? core_tree_open_stream(c) : (struct hs_topo_stream){0};
     return (struct hs_topo_stream){.incarnation = s->incarnation,
                                    .messages_n = s->next,
                                    .first_ms = (uint64_t)later(s->born_at + ahead_ms, 0),

@@ -211,3 +211,24 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     s->active_at = c->now.mono.ms;
     tree_owe_now(c, s, offers);
 }
+
+/* Whether the process in a fleet member's stored record has published, and has not signed off. */
+bool core_tree_has_open_stream(const struct hs_core *c, uint16_t node)
+{
+    const struct tree *t = c->mesh.tree;
+    const struct stream *s = t == NULL ? NULL : tree_stream_find(t, tree_key_of(c, node));
+
+    return s != NULL && !past_of(c, node)->has_left &&
+           tree_is_of_process(s->incarnation, c->mesh.entries[node].process);
+}
+
+/* Call for a new stream that is owed to this node. Its publisher's failure can arrive first. */
+void tree_report_if_abandoned(struct hs_core *c, const struct stream *s)
+{
+    for (uint32_t i = 0; core_may_have_clones(c) && c->mesh.down_n > 0 && i < c->members.n; i++) {
+        uint16_t ix = c->members.nodes[i];
+        if (has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) && tree_key_of(c, ix) == s->key &&
+            core_tree_has_open_stream(c, ix))
+            core_tree_may_have_missed(c, ix);
+    }
+}

@@ -106,7 +106,8 @@ START_TEST(a_young_process_yields_its_id_only_to_a_living_fleet_member)
     if (_i == IS_SUSPECT)
         add_status(SELF, HS_MESH_SUSPECT, 0);
     mesh_frame(peers[1].in, 0);
-    ck_assert_int_eq(has_new_id(), _i == LIVING);
+    /* A record of its own process, with another address, comes from a clone of its memory. */
+    ck_assert_int_eq(has_new_id(), _i == LIVING || _i == OWN_PROCESS);
 }
 END_TEST
 

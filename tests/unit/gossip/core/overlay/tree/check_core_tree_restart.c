@@ -156,7 +156,7 @@ START_TEST(a_node_that_gives_up_its_id_ends_both_of_its_streams)
     publish(1);
     publish_waits(HS_PUBLISH_MAX);
     const struct stream *messages = own_stream(tree()), *tickets = source_of(tree(), true);
-    core_tree_yield_id(s.core);
+    core_tree_end_own(s.core);
     hs_core_check(s.core);
     ck_assert(messages->has_ended && tickets->has_ended);
     ck_assert_uint_lt(hs_core_publish_window(s.core), WINDOW_MAX);

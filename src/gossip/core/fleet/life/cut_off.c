@@ -1,0 +1,49 @@
+/* cut_off.c - decides whether this member may not hear half or more of its fleet.
+ *
+ * The state outlasts service-hold-time and the reaping of the silent members, unless this member
+ * has a side of its own by then.
+ */
+#include "fleet/fleet_calls.h"
+
+#include <hearsay/core_asks.h>
+
+enum { START_MS = 10000 }; /* a member of a healthy fleet has joined or founded a list by then */
+
+/* A refusal proves that a path works, so such a member is not silent. */
+static bool is_half_silent(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+    uint32_t silent_n = 0;
+
+    for (uint32_t i = 0; f->counts[MEMBER_SILENT] > 0 && i < f->suspects_n; i++) {
+        const struct member *m = &f->members[f->suspects[i]];
+        silent_n += m->state == MEMBER_SILENT && !m->is_gone;
+    }
+    return silent_n > 0 && silent_n >= fleet_trusted_n(c);
+}
+
+static bool is_cut_off(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    if (f->counts[MEMBER_KEPT] > 0 || is_half_silent(c))
+        return true;
+    if (c->own.life != HS_LIFE_JOINING || has_direct_members(c))
+        return false;
+    if (f->was_removed || f->join.is_rejected || (f->was_apart && c->contacts.n > 0))
+        return true;
+    return !hs_core_knows_audience(c) && c->now.mono.ms >= f->list.started_at + START_MS;
+}
+
+/* Both ends of the time are reported, so that a subscriber of +missed alone drops what it has
+ * stored in between. */
+void fleet_review_cut_off(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    if (core_is_departing(c) || f->is_cut_off == is_cut_off(c))
+        return;
+    f->is_cut_off = !f->is_cut_off;
+    core_changed(c);
+    core_tree_may_have_missed(c, NIL16);
+}

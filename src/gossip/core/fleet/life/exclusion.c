@@ -1,0 +1,64 @@
+/* exclusion.c - decides whether this node is outside its fleet, instead of merely cut off.
+ *
+ * Silence may end at any moment, and the repair buffer bridges it. A rejection lasts until an
+ * operator acts. Only a whole round of the seeds decides, because the next seed may admit the node.
+ */
+#include "fleet/fleet_calls.h"
+
+/* Whether the node is the placeholder of a seed, or of a member that a seed has named. */
+bool fleet_is_seed_attempt(const struct hs_core *c, uint16_t ix)
+{
+    const struct attempt *all = c->fleet.join.attempts;
+
+    for (uint32_t i = 0; i < ATTEMPTS_MAX; i++)
+        if (ix != SELF && all[i].node == ix)
+            return all[i].kind != TARGET_CONTACT;
+    return false;
+}
+
+static void set_rejected(struct hs_core *c, bool is_rejected)
+{
+    if (c->fleet.join.is_rejected != is_rejected)
+        core_changed(c);
+    c->fleet.join.is_rejected = is_rejected;
+}
+
+/* Call before the dial or the attempt at node `ix` ends. A proxy closes connections in a partition
+ * too, so a member that has been admitted needs certain evidence, or its own removal. */
+void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejection)
+{
+    struct fleet *f = &c->fleet;
+    bool was_admitted = f->joined_at != 0 && !f->was_removed;
+
+    if (c->own.life != HS_LIFE_JOINING || (was_admitted && rejection != REJECTION_CERTAIN))
+        return;
+    bool has_other_seeds = c->conf.has_seeds && !f->join.results.is_only_seed;
+
+    if (fleet_is_seed_attempt(c, ix))
+        f->join.rejection = rejection > f->join.rejection ? rejection : f->join.rejection;
+    else if (!has_other_seeds && !was_admitted && rejection == REJECTION_CERTAIN)
+        set_rejected(c, true); /* the former members stand in for the seeds */
+}
+
+/* Call at the end of a round. A seed that is stopping closes a connection too, but not twice. */
+void fleet_judge_round(struct hs_core *c)
+{
+    struct join *j = &c->fleet.join;
+    bool is_turned_away = j->rejection != REJECTION_NONE && c->own.life == HS_LIFE_JOINING;
+
+    if (is_turned_away && (j->rejection == REJECTION_CERTAIN || j->was_turned_away))
+        set_rejected(c, true);
+    else if (!is_turned_away && j->results.is_only_seed && fleet_awaited_n(c) == 0)
+        set_rejected(c, false); /* nobody is left who could admit this node */
+    j->was_turned_away = is_turned_away;
+    j->rejection = REJECTION_NONE;
+}
+
+enum hs_exclusion hs_core_exclusion(const struct hs_core *c)
+{
+    if (!is_fleet(c) || c->fleet.is_stopping)
+        return HS_INCLUDED;
+    if (c->own.life == HS_LIFE_LEFT)
+        return HS_EXCLUDED_LEFT;
+    return c->fleet.join.is_rejected ? HS_EXCLUDED_REJECTED : HS_INCLUDED;
+}

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+# test: group=waiting load=25 jobs=rest,asan-nightly,tsan-nightly
+"""What a member tells its clients while it is outside its fleet, or may have lost messages."""
+import signal
+
+import lib
+from lib.discovery_case import WEB, DiscoveryCase, answers, ctl, hosts, metric, status
+from lib.fleet_case import events, my_id
+
+MISSED, CUT_OFF, CUT_OFF_OVER = (f"__hearsay__:{e}" for e in ("+missed", "+cut-off", "-cut-off"))
+
+
+class Exclusion(DiscoveryCase):
+    def subscriber(self, node, channel):
+        client = self.enterContext(node.client())
+        client.call("SUBSCRIBE", channel)
+        return client
+
+    def test_a_leave_ends_publishing_and_subscribing(self):
+        first, second = self.member(1), self.member(2)
+        self.settle([first, second])
+        subscriber, listener = self.subscriber(second, "news"), self.subscriber(second, MISSED)
+        self.assertEqual(ctl(second, "leave").returncode, 0)
+        self.assertTrue(subscriber.at_eof())
+        with second.client() as client:
+            client.send(b"PUBLISH news 1\r\nPUBLISH news 2\r\nSUBSCRIBE news\r\n")
+            for _ in range(3):
+                self.assertIn("has left its fleet", str(client.read()))
+        self.assertIn("pong", str(listener.call("PING")))
+        second.call("CLUSTER", "MEET", first.address, first.port)
+        self.settle([first, second])
+        self.assertEqual(second.call("PUBLISH", "news", "back"), 0)
+
+    def test_a_rejected_member_answers_only_for_its_own_services(self):
+        self.member(1, "--service", "web", 80, "none")
+        stranger = self.member(2, "--fleet", "other", "--service", "db", 80, "none",
+                               "--service-hold-time", "1s")
+        self.wait(lambda: "seeds reject it" in ctl(stranger, "publish", "news", "x").stderr)
+        self.becomes(lambda: answers(stranger, "db.service.hearsay"), hosts(2))
+        self.assertEqual(status(stranger, WEB), "SERVFAIL")
+        with stranger.client() as client:
+            self.assertEqual(len(client.call("HEARSAY", "SERVICES", "db")), 1)
+            for name in "web", "*":
+                self.assertIn("member list", client.text("HEARSAY", "SERVICES", name))
+        self.assertEqual(ctl(stranger, "services", "web").returncode, 1)
+
+    def test_a_crashed_publisher_is_a_possible_loss_and_fires_no_alert(self):
+        nodes = first, _, publisher = [self.member(i) for i in (1, 2, 3)]
+        self.settle(nodes)
+        listener = self.subscriber(first, MISSED)
+        expected = ["message", MISSED, f"node={my_id(publisher)} n=0"]
+        self.assertEqual(ctl(publisher, "ask", "news", "x").returncode, 0)
+        publisher.stop(signal.SIGKILL)
+        self.assertEqual(listener.read(), expected)
+        publisher.start()
+        self.assertEqual(listener.read(), expected)
+        self.settle(nodes)
+        self.assertEqual(metric(first, "hearsay_core_mesh_relays_dropped_total"), 0)
+        self.wait(lambda: ctl(first, "status").returncode == 0)
+
+    def test_a_member_that_is_cut_off_says_so_and_still_publishes(self):
+        nodes = first, *others = [self.member(i) for i in (1, 2, 3)]
+        self.settle(nodes)
+        early, end = self.subscriber(first, CUT_OFF), self.subscriber(first, CUT_OFF_OVER)
+        expected = ["message", CUT_OFF, f"node={my_id(first)}"]
+        for node in others:
+            node.pause()
+        self.assertEqual(early.read(), expected)
+        self.assertEqual(self.subscriber(first, CUT_OFF).read(), expected)
+        self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
+        for node in others:
+            node.resume()
+        self.assertEqual(end.read()[1], CUT_OFF_OVER)
+        self.assertIn("+missed", events(first))
+
+
+if __name__ == "__main__":
+    lib.main(needs_namespace=True)
