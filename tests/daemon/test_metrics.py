@@ -63,7 +63,9 @@ class Metrics(lib.Case):
                           "hearsay_fleet_members", "hearsay_fleet_tolerate_failed",
                           "hearsay_fleet_restarting_members", "hearsay_link_peers",
                           "hearsay_link_failing_peers", "hearsay_link_retransmitted_ratio",
-                          "hearsay_link_rtt_seconds", "hearsay_link_unsent_bytes"})
+                          "hearsay_link_rtt_seconds", "hearsay_link_unsent_bytes",
+                          "hearsay_fleet_drained_members", "hearsay_fleet_members_by_problem",
+                          "hearsay_fleet_members_by_release"})
         for name, kind in page.types.items():
             self.assertEqual(name.endswith("_total"), kind == "counter", name)
 

@@ -151,16 +151,16 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo *t, uint32
     report_tags(out, n);
     if (has_keys)
         put_keys(out, &n->keys);
-    if (!has_list)
+    if (has_zone)
+        report_text(out, "zone", n->zone);
+    if (t->is_fleet)
+        put_self_report(out, t, ix);
+    if (!has_list) /* the notes come last, where programs look for them */
         report_text(out, "warning", HS_CATALOG_NO_LIST);
     if (is_unstable(n))
         report_number(out, "unstable", 1);
     if (n->is_restarting)
         report_number(out, "restarting", 1);
-    if (has_zone)
-        report_text(out, "zone", n->zone);
-    if (t->is_fleet)
-        put_self_report(out, t, ix);
 }
 
 static size_t count(const struct hs_topo *t, const struct filters *f)
