@@ -35,7 +35,7 @@ class Broadcast(lib.Case):
         for nodes, zones in (150, 1), (150, 3):
             with self.subTest(zones=zones):
                 text = explain("--fleet", "test", "--nodes", nodes, "--zones", zones,
-                               "--rate", RATE, "--payload", PAYLOAD)
+                               "--rate", RATE, "--payload", PAYLOAD, "--churn", 0)
                 run, idle = self.simulate(nodes, zones, load), self.simulate(nodes, zones, "")
                 self.assert_predicts(text, "hops to a member", run["hops_mean"])
                 self.assert_predicts(text, "hops to the deepest member", run["hops_max"])
