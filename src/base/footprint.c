@@ -23,19 +23,10 @@ void base_allow_huge_pages(bool allows)
         prctl(PR_SET_THP_DISABLE, !allows, 0, 0, 0);
 }
 
-/* The main thread's stack grows on demand, and a growth without address space is a SIGSEGV. */
-__attribute__((noinline)) static void map_main_stack(void)
-{
-    volatile char stack[STACK_BYTES / 2];
-    stack[0] = 0;
-    (void)stack[0];
-}
-
 void hs_limit_thread_stacks(void)
 {
     pthread_attr_t attributes;
 
-    map_main_stack();
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, STACK_BYTES);
     pthread_setattr_default_np(&attributes);
