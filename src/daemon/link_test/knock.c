@@ -10,6 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/* The member must accept the connection before its reset, and must not give up a handshake. */
+enum { OPEN_MS = 1000 };
+
 /* The zone comes first, so that only one knock enters each zone. */
 static int compare(const struct hs_topo_node *a, const struct hs_topo_node *b)
 {
@@ -40,18 +43,11 @@ static void end(struct knock *k)
     k->is_open = false;
 }
 
-void daemon_knock_review(struct daemon *d)
+static void begin(struct daemon *d)
 {
     struct knock *k = &d->knock;
     uint32_t reader = daemon_reader(d, READER_MAIN);
-    int64_t now_ms = hs_clock().mono.ms;
     int err;
-
-    if (k->is_open)
-        end(k);
-    if (!hs_conf_is_fleet(&d->conf) || now_ms < k->due_ms)
-        return;
-    k->due_ms = now_ms + HS_KNOCK_MS;
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
     const struct hs_topo_node *n = view->topo->nodes[0].has_left ? NULL : next_member(view->topo);
 
@@ -61,4 +57,23 @@ void daemon_knock_review(struct daemon *d)
         k->is_open = k->fd >= 0;
     }
     hs_snapshot_end(d->snapshot, reader);
+}
+
+int64_t daemon_knock_review(struct daemon *d)
+{
+    struct knock *k = &d->knock;
+    int64_t now_ms = hs_clock().mono.ms;
+
+    if (!hs_conf_is_fleet(&d->conf))
+        return INT64_MAX;
+    if (now_ms < k->due_ms)
+        return k->due_ms;
+    if (k->is_open) {
+        end(k);
+        k->due_ms = now_ms + HS_KNOCK_MS - OPEN_MS;
+    } else {
+        begin(d);
+        k->due_ms = now_ms + (k->is_open ? OPEN_MS : HS_KNOCK_MS);
+    }
+    return k->due_ms;
 }

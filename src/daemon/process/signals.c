@@ -137,13 +137,13 @@ int daemon_signals_wait(struct daemon *d)
             throttling_ms = daemon_throttling_review(d);
             daemon_saturation_review(d);
             daemon_self_report_review(d);
-            daemon_knock_review(d);
             if (review_ms == INT64_MAX)
                 daemon_status_review(d, STATUS_RUNS);
         }
         if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
             return DAEMON_REFUSED;
         int64_t next_ms = hs_min(throttling_ms, daemon_review_keys(d));
+        next_ms = hs_min(next_ms, daemon_knock_review(d));
         int signal = next_signal(&set, hs_min(hs_min(due_ms, review_ms), next_ms));
         if (signal < 0 && errno != EAGAIN)
             hs_retry_pause("wait for signals", errno, -1);

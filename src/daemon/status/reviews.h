@@ -29,8 +29,8 @@ struct knock {
 /* self_report.c. The first completes d->boot. */
 void daemon_self_report_begin(struct daemon *d);
 void daemon_self_report_review(struct daemon *d);
-/* knock.c. Call about once per second. */
-void daemon_knock_review(struct daemon *d);
+/* knock.c. Returns the time of the next review. */
+int64_t daemon_knock_review(struct daemon *d);
 
 /* saturation.c */
 void daemon_saturation_review(struct daemon *d);
