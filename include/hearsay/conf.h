@@ -309,6 +309,9 @@ bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, c
 /* Records the edits that are now in effect in `running`. An edit that waits stays an edit. */
 void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes *x,
                           const struct hs_conf *running);
+/* Records that CONFIG REWRITE has written these values, which are therefore no edits. */
+void hs_conf_note_rewritten(struct hs_conf *applied, const struct hs_conf *rewritten,
+                            const struct hs_conf_result *loaded);
 /* Whether directive i has different values. */
 bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i);
 

@@ -40,15 +40,17 @@ static void report(const struct hs_conf_changes *x, const char *name,
     x->report(x->ctx, name, text);
 }
 
+static bool has_edit_of(const struct hs_conf_changes *x, const char *name)
+{
+    return hs_conf_differs(x->written, x->started, hs_conf_find(name, strlen(name)));
+}
+
 /* A file is safe only as a whole. While an edit of these barriers awaits a restart, a live edit
  * that relies on the new barrier could open the running node. */
 static bool awaits_barrier(const struct hs_conf_changes *x)
 {
-    static const char *const barriers[] = {"bind", "cluster-key-file", "tls-cluster"};
-    for (size_t i = 0; i < sizeof(barriers) / sizeof(barriers[0]); i++)
-        if (hs_conf_differs(x->written, x->started, hs_conf_find(barriers[i], strlen(barriers[i]))))
-            return true;
-    return false;
+    return has_edit_of(x, "bind") || has_edit_of(x, "cluster-key-file") ||
+           has_edit_of(x, "tls-cluster") || has_edit_of(x, "fleet");
 }
 
 static bool grants_access(const struct conf_row *row)
@@ -59,10 +61,14 @@ static bool grants_access(const struct conf_row *row)
            row->off == offsetof(struct hs_conf, bus_allow);
 }
 
-/* The client tables are sized at the start, and so are a guard's threads. */
+/* The client tables are sized at the start, and so are a guard's threads. Another `fleet` has other
+ * defaults. A missing line opens nothing, because its file may be empty for a moment. */
 static bool needs_restart(const struct hs_conf_changes *x, const struct conf_row *row,
                           const struct hs_conf *running)
 {
+    if (has_edit_of(x, "fleet") ||
+        (grants_access(row) && !x->loaded->places[row - conf_table].is_set))
+        return true;
     if (row->off == offsetof(struct hs_conf, maxclients))
         return x->written->maxclients > x->clients_max;
     if (row->off == offsetof(struct hs_conf, guard))
@@ -82,9 +88,13 @@ static const char *take_users(const struct hs_conf_changes *x, struct hs_conf *n
 {
     bool has_new_password = strcmp(x->written->requirepass, x->applied->requirepass) != 0;
     const char *why = NULL;
-    for (const char *p = x->applied->users; *p != '\0'; p += strcspn(p, "\n") + 1)
-        if (hs_conf_user(x->written, p, strcspn(p, " ")) == NULL)
+    for (const char *p = x->applied->users; *p != '\0'; p += strcspn(p, "\n") + 1) {
+        bool is_missing = hs_conf_user(x->written, p, strcspn(p, " ")) == NULL;
+        if (is_missing && strncmp(p, "default ", 8) == 0) /* without a line, it may do anything */
+            report(x, "user default", &(struct hs_conf_place){0});
+        else if (is_missing)
             hs_user_drop(next, p, strcspn(p, " "));
+    }
     for (const char *p = x->written->users; *p != '\0' && why == NULL; p += strcspn(p, "\n") + 1) {
         struct hs_user u;
         if (conf_has_user(x->applied, p) && !(has_new_password && strncmp(p, "default ", 8) == 0))
@@ -127,6 +137,20 @@ void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes 
     }
     if (!awaits_barrier(x))
         memcpy(applied->users, x->written->users, sizeof(applied->users));
+}
+
+/* An option or an included file overrides the rewritten line, and an ACL file is never written. */
+void hs_conf_note_rewritten(struct hs_conf *applied, const struct hs_conf *rewritten,
+                            const struct hs_conf_result *loaded)
+{
+    for (uint32_t i = 0; i < conf_table_n; i++) {
+        const struct conf_row *row = &conf_table[i];
+        bool is_overridden = loaded->places[i].is_set && loaded->places[i].file != 1;
+        if (row->live && !conf_is_reloaded(row) && !is_overridden)
+            memcpy((char *)applied + row->off, (const char *)rewritten + row->off, row->size);
+    }
+    if (rewritten->aclfile[0] == '\0')
+        memcpy(applied->users, rewritten->users, sizeof(applied->users));
 }
 
 bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i)

@@ -114,6 +114,31 @@ class Reload(Files):
         self.assertEqual(client.recv(99), b"")
         self.assertEqual(set(node.call("ACL", "USERS")), {"default", "kept", "live", "new"})
 
+    def test_a_rewrite_is_no_edit(self):
+        node = self.member("timeout 5\n")
+        for words in ("CONFIG SET timeout 6", "ACL SETUSER gone on >g +ping", "CONFIG REWRITE",
+                      "CONFIG SET timeout 7"):
+            self.assertEqual(node.call(*words.split()), "OK")
+        self.assertEqual(node.call("ACL", "DELUSER", "gone"), 1)
+        self.reload(node, self.file.read_text() + "tcp-keepalive 22\n")
+        self.wait(lambda: node.call("CONFIG", "GET", "tcp-keepalive")[1] == "22")
+        self.assertEqual((node.call("CONFIG", "GET", "timeout")[1], node.call("ACL", "USERS")),
+                         ("7", ["default"]))
+        self.reload(node, "timeout 5\n")
+        self.wait(lambda: node.call("CONFIG", "GET", "timeout")[1] == "5")
+
+    def test_an_emptied_file_opens_nothing_and_keeps_the_fleets_defaults(self):
+        for text, name in ("requirepass p\n", "requirepass"), ("user default off\n", "user default"):
+            node = self.member(text)
+            self.reload(node, "")
+            self.wait(lambda n=node, m=name: f"'{m}' is no longer set" in n.read_log())
+            self.assertIn("NOAUTH", node.call("PING"))
+        self.file.write_text("fleet one\n")
+        node = self.node(program=(HEARSAYD, self.file)).start()
+        self.reload(node, "")
+        self.wait(lambda: "fleet" in self.problem(node, "restart-needed"))
+        self.assertNotIn("Reloaded '", node.read_log())
+
     def test_a_failed_reload_is_a_problem_until_a_reload_succeeds(self):
         keys = self.home / "keys"
         keys.write_text(self.key)

@@ -37,11 +37,21 @@ void owner_rewrites_take(struct hs_owner *o)
     if (!owner_rewrites_ready(o))
         return;
     struct hs_request *req = o->rewrites;
+    struct hs_conf *written = req->number == 0 ? hs_alloc_raw(sizeof(*written)) : NULL;
+    if (written != NULL) {
+        *written = *req->conf;
+        hs_free(atomic_exchange(&o->rewritten, written));
+    }
     o->rewrites_n++;
     o->rewrites = req->next;
     owner_answer(o, req);
     if (o->rewrites != NULL)
         begin(o);
+}
+
+struct hs_conf *hs_owner_take_rewritten(struct hs_owner *o)
+{
+    return atomic_exchange(&o->rewritten, NULL);
 }
 
 bool owner_rewrites_ready(const struct hs_owner *o)
