@@ -244,6 +244,8 @@ bool daemon_reload_keyring(struct daemon *d, char *why, size_t why_n);
 /* Tells the members which keys this node has. */
 void daemon_announce_keys(struct daemon *d);
 
+/* reload.c: applies the edits of the tags since the last run to d->boot. */
+void daemon_configure_tags(struct daemon *d);
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);
 

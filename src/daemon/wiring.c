@@ -223,9 +223,7 @@ static int open_plugins(struct daemon *d)
 
 static int build_owner(struct daemon *d)
 {
-    memcpy(d->configured_tags, d->server.tags, HS_TAGS_SIZE);
-    hs_tags_put_all(d->configured_tags, d->conf.announce_tags); /* the plug-in has left room */
-    hs_store_configure_tags(d->store, d->boot, d->configured_tags);
+    daemon_configure_tags(d);
     struct hs_owner_conf conf = {
         .conf = d->conf,
         .core =

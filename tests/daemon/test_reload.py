@@ -114,6 +114,17 @@ class Reload(Files):
         self.assertEqual(client.recv(99), b"")
         self.assertEqual(set(node.call("ACL", "USERS")), {"default", "kept", "live", "new"})
 
+    def test_new_node_meta_neither_replaces_nor_displaces_saved_tags(self):
+        (self.home / "consul.d").mkdir()
+        node = self.member("", "--consul-service-dir", self.home / "consul.d")
+        saved = {"role": "canary", "y": "x" * 240, "z": "x" * 240}
+        for key, value in saved.items():
+            self.assertEqual(node.call("HEARSAY", "TAG", "SET", key, value), "OK")
+        node.stop()
+        (self.home / "consul.d/m.json").write_text(json.dumps(
+            {"node_meta": {"role": "db", "long": "x" * 99, "rack": "r1"}}))
+        self.assertEqual(tags(node.start()), {**saved, "rack": "r1"})
+
     def test_a_rewrite_is_no_edit(self):
         node = self.member("timeout 5\n")
         for words in ("CONFIG SET timeout 6", "ACL SETUSER gone on >g +ping", "CONFIG REWRITE",

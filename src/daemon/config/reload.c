@@ -70,6 +70,40 @@ static void reload_tags(struct daemon *d, const char *written, struct hs_status_
 }
 
 /* A plug-in's files can have tags, so the tags come last. */
+/* A plug-in's new tag counts as applied if it would replace or displace a saved tag. The file of
+ * that tag may be older than the saved tag, because 1.10.0 did not read node_meta. */
+static void spare_saved_tags(const struct daemon *d, char before[HS_TAGS_SIZE])
+{
+    char tags[HS_TAGS_SIZE];
+    struct hs_tag tag, found;
+    snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&d->boot->nodes[0]));
+    for (const char *at = d->server.tags; hs_tags_next(&at, &tag);) {
+        if (hs_tags_find(before, tag.key, tag.key_n, &found) || hs_tags_have(tags, &tag))
+            continue;
+        if (!hs_tags_find(tags, tag.key, tag.key_n, &found) &&
+            hs_tags_put(tags, &tag) == HS_TAGS_OK)
+            continue;
+        hs_tags_put(before, &tag);
+        hs_log(HS_LOG_WARNING,
+               "The node_meta '%.*s' is not served, because a tag of HEARSAY TAG has "
+               "its key or its room.",
+               (int)tag.key_n, tag.key);
+    }
+}
+
+void daemon_configure_tags(struct daemon *d)
+{
+    const char *saved = d->boot->configured_tags;
+    char before[HS_TAGS_SIZE];
+    snprintf(before, sizeof(before), "%s", saved != NULL ? saved : "");
+    spare_saved_tags(d, before);
+    memcpy(d->configured_tags, d->server.tags, HS_TAGS_SIZE);
+    hs_tags_put_all(d->configured_tags, d->conf.announce_tags); /* the plug-in has left room */
+    d->boot->configured_tags = before;
+    hs_store_configure_tags(d->store, d->boot, d->configured_tags);
+    d->boot->configured_tags = saved;
+}
+
 static void reload_plugins(struct daemon *d, const struct hs_conf *written,
                            struct hs_status_reload *outcome)
 {
