@@ -56,7 +56,8 @@ enum exit_status run_config(const struct options *o)
     struct server s;
     bool sets = strcmp(o->args[0], "set") == 0 && o->args_n % 2 == 1;
     if (!sets && (strcmp(o->args[0], "get") != 0 || o->args_n != 2))
-        die(EXIT_CANNOT_ASK, "use 'config get PATTERN' or 'config set NAME VALUE...'");
+        die(EXIT_CANNOT_ASK,
+            "use 'config get PATTERN' or 'config set NAME VALUE'. Quote a value that has spaces");
     if (sets && o->entries_n > 1)
         die(EXIT_CANNOT_ASK, "config set changes one node, so give only one address");
     server_open(&s, o, NULL, 0);
