@@ -34,8 +34,8 @@ _Static_assert(sizeof(restrictions) / sizeof(restrictions[0]) == HS_CONF_NEEDS_M
                "the result has a place for each directive");
 
 static const char *const remedies[NEEDS] = {
-    [SECURE_BUS] = "the bus would be open. Set cluster-key-file (see 'hearsayctl keygen') or "
-                   "tls-cluster",
+    [SECURE_BUS] = ("the bus would be open. Set cluster-key-file (see 'hearsayctl keygen') or "
+                    "tls-cluster"),
     [PASSWORD] = "clients would need no password. Set requirepass",
     [BIND] = "this node would listen on all addresses. Set bind",
     [NEAR_CLIENTS] = "the client port would serve all addresses. Set client-allow or bind",

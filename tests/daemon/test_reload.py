@@ -123,7 +123,8 @@ class Reload(Files):
         node.stop()
         (self.home / "consul.d/m.json").write_text(json.dumps(
             {"node_meta": {"role": "db", "long": "x" * 99, "rack": "r1"}}))
-        self.assertEqual(tags(node.start()), {**saved, "rack": "r1"})
+        tags = members(node.start())[0]["tags"]
+        self.assertEqual(dict(zip(tags[::2], tags[1::2])), {**saved, "rack": "r1"})
 
     def test_a_rewrite_is_no_edit(self):
         node = self.member("timeout 5\n")
