@@ -170,6 +170,13 @@ void hs_inline_wait(struct hs_net *n, int64_t max_ms)
     hs_inline_work(n);
 }
 
+void hs_net_renew_keyring(struct hs_net *n, const void *unique, size_t len)
+{
+    (void)n;
+    (void)unique;
+    (void)len;
+}
+
 int64_t hs_net_links_limited_ms(const struct hs_net *n)
 {
     (void)n;

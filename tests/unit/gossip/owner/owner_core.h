@@ -146,6 +146,13 @@ bool hs_core_port_is_tested(const struct hs_core *c)
     return false;
 }
 
+void hs_net_renew_keyring(struct hs_net *n, const void *unique, size_t len)
+{
+    (void)n;
+    (void)unique;
+    (void)len;
+}
+
 int64_t hs_net_links_limited_ms(const struct hs_net *n)
 {
     (void)n;
