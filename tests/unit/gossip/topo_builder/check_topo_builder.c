@@ -223,7 +223,7 @@ START_TEST(patches_end_once_their_texts_exceed_the_spare_bytes)
     core.is_fleet = true;
     core.padding_n = 400;
     publish();
-    ck_assert_uint_eq(seen->strings_max, (400 + SPARE_BYTES + 2304) * 5 / 4);
+    ck_assert_uint_eq(seen->strings_max, (400 + SPARE_BYTES + HS_TOPO_NODE_TEXTS_MAX) * 5 / 4);
     core.padding_n = 100 + SPARE_BYTES;
     publish();
     core.padding_n = 1;
