@@ -32,12 +32,13 @@ enum {
     MINOR_BYTES = 650, /* that announce one run of a minor stream among the gates and heralds */
 };
 
-static const double MINOR_NODES = 1800; /* members whose changing links add as many bytes again */
-static const double FULL_RATE = 2.5;    /* full announcements per second and link, at most */
-static const double LAZY_RATE = 1.6;    /* brief announcements per second from another neighbour */
-static const double LAZY_LINKS = 1.5;   /* of a member, on which the lazy announcements arrive */
-static const double ENTRY_HOPS = 1.4;   /* from the publisher into a member's zone */
-static const double DEPTH = 1.45;       /* the deepest member's hops, against the mean */
+static const double MINOR_NODES = 1800;  /* members whose changing links add as many bytes again */
+static const double STANDBY_LINKS = 1.1; /* per member, fitted to 100 to 5,000 members */
+static const double FULL_RATE = 2.5;     /* full announcements per second and link, at most */
+static const double LAZY_RATE = 1.6;     /* brief announcements per second from another neighbour */
+static const double LAZY_LINKS = 1.5;    /* of a member, on which the lazy announcements arrive */
+static const double ENTRY_HOPS = 1.4;    /* from the publisher into a member's zone */
+static const double DEPTH = 1.45;        /* the deepest member's hops, against the mean */
 static const double ZONED_DEPTH = 1.75;
 static const double PAUSES_PER_HOP = 1.1; /* of the mean path, until the last member has read */
 
@@ -106,8 +107,8 @@ static double crossing_announcements(const struct broadcast *b, double link_byte
 
     if (b->publishers >= MINOR_STREAMS && b->nodes >= b->zones * SPARING_ZONE_NODES)
         return crossing_part * b->rate / b->batch_n * MINOR_BYTES * (1 + b->nodes / MINOR_NODES);
-    return crossing_part *
-           (b->nodes * link_bytes + at_most(b->rate, STEADY_STANDBY_RATE) * MINOR_BYTES);
+    return crossing_part * (b->nodes * STANDBY_LINKS * link_bytes +
+                            at_most(b->rate, STEADY_STANDBY_RATE) * MINOR_BYTES);
 }
 
 static void print_bandwidth(const struct broadcast *b, double other_crossing)
