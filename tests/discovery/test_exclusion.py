@@ -2,9 +2,10 @@
 # test: group=waiting load=25 jobs=rest,asan-nightly,tsan-nightly
 """What a member tells its clients while it is outside its fleet, or may have lost messages."""
 import signal
+import subprocess
 
 import lib
-from lib.discovery_case import WEB, DiscoveryCase, answers, ctl, hosts, metric, status
+from lib.discovery_case import WEB, DiscoveryCase, answers, ctl, host, hosts, metric, status
 from lib.fleet_case import events, my_id
 
 MISSED, CUT_OFF, CUT_OFF_OVER = (f"__hearsay__:{e}" for e in ("+missed", "+cut-off", "-cut-off"))
@@ -43,6 +44,28 @@ class Exclusion(DiscoveryCase):
             for name in "web", "*":
                 self.assertIn("member list", client.text("HEARSAY", "SERVICES", name))
         self.assertEqual(ctl(stranger, "services", "web").returncode, 1)
+
+    def test_one_stale_seed_does_not_reject_a_member_whose_peer_restarts(self):
+        stale = self.member(3, "--fleet", "other", seed=3)
+        seeds = [f"{host(i)}:{stale.port}" for i in (1, 2, 3)]
+        first, second = (self.member(i, "--join", *seeds, seed=i) for i in (1, 2))
+        self.settle([first, second])
+        second.stop(signal.SIGUSR2)
+        for _ in lib.during(7):
+            self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
+
+    def test_answer_awaits_the_restart_of_a_member_that_has_left(self):
+        first, second = self.member(1), self.member(2)
+        self.settle([first, second])
+        answer = self.spawn(lib.CTL, "-h", second.address, "-p", second.port, "answer", "q", "--",
+                            "true", stderr=subprocess.PIPE, text=True)
+        self.assertIn("subscribed", answer.stderr.readline())
+        self.assertEqual(ctl(second, "leave").returncode, 0)
+        self.assertIn("waiting", answer.stderr.readline())
+        self.wait(lambda: "errorstat_ERR" in second.call("INFO", "errorstats"))
+        second.stop()
+        second.start()
+        self.assertIn("subscribed", answer.stderr.readline())
 
     def test_a_crashed_publisher_is_a_possible_loss_and_fires_no_alert(self):
         nodes = first, _, publisher = [self.member(i) for i in (1, 2, 3)]

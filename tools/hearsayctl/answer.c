@@ -176,6 +176,10 @@ static bool serve(struct server *s, const struct options *o, const struct entry_
     struct hs_reply reply;
     if (log_in(s, o, e) != 0 || HS_REMOTE_CALL(&s->remote, &reply, "SUBSCRIBE", o->args[0]) != 0)
         return false;
+    if (hs_reply_starts(&reply, "ERR this node has left")) { /* until its restart */
+        snprintf(s->remote.error, sizeof(s->remote.error), "the node has left its fleet");
+        return false;
+    }
     server_require_access(s, &reply);
     server_require_success(s, &reply);
     fprintf(stderr, "hearsayctl: subscribed at %s\n", s->address);

@@ -100,6 +100,7 @@ struct join {
     bool has_other_seed;         /* the current round has found a seed to wait for */
     bool is_seed;                /* the current round has found this node */
     enum rejection rejection;    /* the strongest of the current round */
+    uint32_t rejections_n;       /* in the current round */
     bool was_turned_away;        /* in the previous round */
     bool is_rejected;            /* see HS_EXCLUDED_REJECTED */
     uint32_t seed_ix, untried_n; /* the current round */

@@ -23,28 +23,37 @@ static void set_rejected(struct hs_core *c, bool is_rejected)
     c->fleet.join.is_rejected = is_rejected;
 }
 
+static bool was_admitted(const struct fleet *f)
+{
+    return f->joined_at != 0 && !f->was_removed;
+}
+
 /* Call before the dial or the attempt at node `ix` ends. A proxy closes connections in a partition
  * too, so a member that has been admitted needs certain evidence, or its own removal. */
 void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejection)
 {
     struct fleet *f = &c->fleet;
-    bool was_admitted = f->joined_at != 0 && !f->was_removed;
 
-    if (c->own.life != HS_LIFE_JOINING || (was_admitted && rejection != REJECTION_CERTAIN))
+    if (c->own.life != HS_LIFE_JOINING || (was_admitted(f) && rejection != REJECTION_CERTAIN))
         return;
     bool has_other_seeds = c->conf.has_seeds && !f->join.results.is_only_seed;
 
-    if (fleet_is_seed_attempt(c, ix))
+    if (fleet_is_seed_attempt(c, ix)) {
         f->join.rejection = rejection > f->join.rejection ? rejection : f->join.rejection;
-    else if (!has_other_seeds && !was_admitted && rejection == REJECTION_CERTAIN)
+        f->join.rejections_n++;
+    } else if (!has_other_seeds && !was_admitted(f) && rejection == REJECTION_CERTAIN) {
         set_rejected(c, true); /* the former members stand in for the seeds */
+    }
 }
 
-/* Call at the end of a round. A seed that is stopping closes a connection too, but not twice. */
+/* Call at the end of a round. A seed that is stopping closes a connection too, but not twice.
+ * A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member. */
 void fleet_judge_round(struct hs_core *c)
 {
     struct join *j = &c->fleet.join;
-    bool is_turned_away = j->rejection != REJECTION_NONE && c->own.life == HS_LIFE_JOINING;
+    bool are_enough = !was_admitted(&c->fleet) || 2 * j->rejections_n + j->is_seed > j->seeds_n;
+    bool is_turned_away =
+        j->rejection != REJECTION_NONE && are_enough && c->own.life == HS_LIFE_JOINING;
 
     if (is_turned_away && (j->rejection == REJECTION_CERTAIN || j->was_turned_away))
         set_rejected(c, true);
@@ -52,6 +61,7 @@ void fleet_judge_round(struct hs_core *c)
         set_rejected(c, false); /* nobody is left who could admit this node */
     j->was_turned_away = is_turned_away;
     j->rejection = REJECTION_NONE;
+    j->rejections_n = 0;
 }
 
 enum hs_exclusion hs_core_exclusion(const struct hs_core *c)
