@@ -32,6 +32,14 @@ class Exclusion(DiscoveryCase):
         self.settle([first, second])
         self.assertEqual(second.call("PUBLISH", "news", "back"), 0)
 
+    def test_a_reset_ends_publishing_only_on_a_member_with_seeds(self):
+        nodes = [self.member(1), self.member(2)]
+        self.settle(nodes)
+        for node in nodes:
+            self.assertEqual(node.call("CLUSTER", "RESET", "HARD"), "OK")
+        self.assertEqual(nodes[0].call("PUBLISH", "news", "x"), 0)
+        self.assertIn("has left its fleet", ctl(nodes[1], "publish", "news", "x").stderr)
+
     def test_a_rejected_member_answers_only_for_its_own_services(self):
         self.member(1, "--service", "web", 80, "none")
         stranger = self.member(2, "--fleet", "other", "--service", "db", 80, "none",

@@ -135,6 +135,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
     core_life_event(c, LIFE_RESET);
+    c->fleet.is_reset = true;
     c->contacts.n = 0;
     if (is_fleet(c))
         core_fleet_list_reset(c);

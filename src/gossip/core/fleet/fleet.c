@@ -63,6 +63,7 @@ void core_fleet_leave(struct hs_core *c, bool is_stopping)
         f->stops_in_service = is_stopping && !core_is_departing(c);
     }
     f->is_stopping = f->is_stopping || is_stopping;
+    f->is_reset = false;
     core_life_event(c, LIFE_LEAVE);
     core_tree_command(c, &(struct hs_cmd){.type = HS_CMD_FLUSH});
 }

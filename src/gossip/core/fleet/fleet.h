@@ -218,6 +218,7 @@ struct fleet {
     struct own_address address;
     uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 
+    bool is_reset;   /* by CLUSTER RESET, and no leave has followed */
     bool is_cut_off; /* see hs_topo.is_cut_off */
     bool was_apart;  /* this node has reaped members that probably ran, and none has returned */
     uint32_t rival;  /* the last other process seen using this node's ID */

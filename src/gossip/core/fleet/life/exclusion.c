@@ -68,7 +68,7 @@ enum hs_exclusion hs_core_exclusion(const struct hs_core *c)
 {
     if (!is_fleet(c) || c->fleet.is_stopping)
         return HS_INCLUDED;
-    if (c->own.life == HS_LIFE_LEFT)
-        return HS_EXCLUDED_LEFT;
+    if (c->own.life == HS_LIFE_LEFT) /* without seeds, a reset gives a new fleet of one */
+        return c->fleet.is_reset && !c->conf.has_seeds ? HS_INCLUDED : HS_EXCLUDED_LEFT;
     return c->fleet.join.is_rejected ? HS_EXCLUDED_REJECTED : HS_INCLUDED;
 }
