@@ -140,8 +140,8 @@ class Reload(Files):
         self.wait(lambda: node.call("CONFIG", "GET", "timeout")[1] == "5")
 
     def test_an_emptied_file_opens_nothing_and_keeps_the_fleets_defaults(self):
-        for text, name in ("requirepass p\n", "requirepass"), ("user default off\n", "user default"):
-            node = self.member(text)
+        for name, value in ("requirepass", "p"), ("user default", "off"):
+            node = self.member(f"{name} {value}\n")
             self.reload(node, "")
             self.wait(lambda n=node, m=name: f"'{m}' is no longer set" in n.read_log())
             self.assertIn("NOAUTH", node.call("PING"))
