@@ -156,6 +156,8 @@ static void check_action(struct run *r, const struct hs_action *a)
     case HS_ACT_DEFINITIONS:
     case HS_ACT_ASK:
     case HS_ACT_ASK_COPY:
+    case HS_ACT_MISSED:
+    case HS_ACT_LEFT:
         break;
     case HS_ACT_STORE:
     case HS_ACT_RELAY:
