@@ -41,6 +41,14 @@ static bool read_host(struct join *j)
     return err == 0 || is_forbidden;
 }
 
+static bool have_same_ips(const struct hs_seed *a, const struct hs_seed *b, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(a[i].ip, b[i].ip) != 0)
+            return false;
+    return true;
+}
+
 /* New candidates alone go with an empty proposal. The owner has taken every command but the last,
  * so it has finished with the other list. */
 static void update_core(struct join *j, const struct hs_host_facts *f,
@@ -57,7 +65,8 @@ static void update_core(struct join *j, const struct hs_host_facts *f,
     if (c->action != HS_HOST_KEEP) {
         memcpy(cmd.address.ip, c->ip, HS_IP_LEN);
         memcpy(cmd.address.routed_ip, c->routed, HS_IP_LEN);
-    } else if (memcmp(list, j->d->candidate_lists[j->candidate_list_ix], sizeof(list)) == 0) {
+    } else if (have_same_ips(list, j->d->candidate_lists[j->candidate_list_ix],
+                             sizeof(list) / sizeof(list[0]))) {
         return;
     }
     j->candidate_list_ix ^= 1;

@@ -70,14 +70,14 @@ bool commands_arg_equal_secret(const struct hs_arg *a, const char *secret)
 
 static char fold(char c, bool any_case)
 {
-    return any_case ? (char)tolower((unsigned char)c) : c;
+    return (char)(any_case ? tolower((unsigned char)c) : c);
 }
 
 /* Redis compares plain chars, so on x86 a high byte comes before ASCII. It orders the ends before
  * it folds their case. */
 static bool is_between(char c, char a, char b, bool any_case)
 {
-    char low = a <= b ? a : b, high = a <= b ? b : a;
+    char low = (char)(a <= b ? a : b), high = (char)(a <= b ? b : a);
     return fold(c, any_case) >= fold(low, any_case) && fold(c, any_case) <= fold(high, any_case);
 }
 
