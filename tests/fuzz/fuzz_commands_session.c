@@ -172,7 +172,8 @@ static void feed(const struct hs_client_ops *ops, void *session, const uint8_t *
         struct hs_request *r = request;
         if (v == HS_CLIENT_WAIT) {
             r->err = (enum hs_cmd_err)(verdict % (HS_CMD_ERR_TABLE_FULL + 1));
-            r->number = verdict;
+            /* After a failed PUBLISH, the number counts the messages that were refused. */
+            r->number = r->kind == HS_REQ_PUBLISH ? verdict % (r->cmd.publish.n + 1) : verdict;
             ops->reply(session, r, &out);
         }
         request = NULL;

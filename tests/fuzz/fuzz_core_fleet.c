@@ -146,8 +146,10 @@ static void deliver(void)
     struct hs_view v;
 
     memmove(queue, queue + 1, --queue_n * sizeof(queue[0]));
-    p.event.link_up.up = &p.up;
-    p.event.recv.msg = &v;
+    if (p.event.type == HS_EV_LINK_UP)
+        p.event.link_up.up = &p.up;
+    if (p.bytes != NULL)
+        p.event.recv.msg = &v;
     struct end *e = p.event.type == HS_EV_DIAL_FAILED ? NULL : end_of(p.to, p.event.link_down);
     bool is_due = e != NULL || p.event.type == HS_EV_DIAL_FAILED;
 
