@@ -9,11 +9,7 @@ MARGIN = 1.25  # between the best round of one build and the worst round of the 
 
 # {(program, measure): the reason why this build may be worse}
 TRADE_OFFS = {
-    ("steady_stream", "CPU, ms"): "no message waits by default; broadcast-linger 5 saves that time",
-    ("calls_beside_a_stream", "CPU, ms"): "no message waits by default, so each has its own frame",
-    ("invalidation_before_a_call", "CPU, ms"): "no message waits by default",
-    ("paused_subscribers", "peak memory, MiB"): "the node, not the kernel, holds unread output",
-    ("late_readers", "peak memory, MiB"): "the node, not the kernel, holds unread output",
+    ("asks", "fields"): "the reply ends with the added field `unasked`",
 }
 
 
