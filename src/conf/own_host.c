@@ -2,7 +2,7 @@
  *
  * A browser takes the port for that page's site, and lets the page read the replies (DNS
  * rebinding). Such a request has the page's name in Host. Programs and reverse proxies use any name
- * too, so they are told apart by what a page cannot change.
+ * too, so the check uses the headers that a browser sets and a page cannot change.
  */
 #include "conf_int.h"
 

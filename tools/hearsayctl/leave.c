@@ -191,7 +191,7 @@ static bool give_up_slots(struct server *s, const struct options *o, struct clus
     return true;
 }
 
-/* Returns whether every member was told. */
+/* Returns whether the request has reached every member. */
 static bool leave(struct server *s, const struct options *o, struct cluster *c,
                   char message[MESSAGE_LEN])
 {

@@ -174,8 +174,8 @@ static bool hides_old_snapshot(const struct server *s)
            !s->is->health.is_volatile && s->is->health.hides_snapshot_age;
 }
 
-/* A short node timeout is a choice, and replaces the master without guards too. Only an operator
- * who has raised the grace expects a longer wait. */
+/* A short node timeout is a choice, and replaces the master without guards too. The warning
+ * therefore needs a guard-restart-grace above its default. */
 static bool cuts_grace_short(const struct server *s)
 {
     return s->conf->restart_grace_ms > HS_GUARD_GRACE_MS && s->is->settings.node_timeout_ms != 0 &&
