@@ -160,7 +160,7 @@ endif()
 
 file(GLOB ctl_sources CONFIGURE_DEPENDS tools/hearsayctl/*.c)
 add_executable(hearsayctl ${ctl_sources})
-target_link_libraries(hearsayctl PRIVATE hs_tls hs_client hs_events hs_health)
+target_link_libraries(hearsayctl PRIVATE hs_tls hs_conf hs_client hs_events hs_health)
 
 file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/*.c)
 add_executable(hearsay-decode ${decode_sources})

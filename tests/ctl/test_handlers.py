@@ -74,6 +74,8 @@ class Handlers(FleetCase):
     def test_config_reads_and_changes_a_live_setting(self):
         node = self.member("first")
         self.assertEqual(ctl(node, "config", "set", "fleet-hold-down", "1m").returncode, 0)
+        ignored = ctl(node, "config", "set", "fleet-hold-down", "2m", "appendonly", "yes")
+        self.assertEqual((ignored.returncode, "ignores 'appendonly'" in ignored.stderr), (1, True))
         self.assertEqual(ctl(node, "config", "get", "fleet-hold-*").stdout, "fleet-hold-down 60\n")
         self.assertEqual(json.loads(ctl(node, "--json", "config", "get", "fleet").stdout),
                          {"ok": True, "settings": {"fleet": "one"}})

@@ -1,6 +1,8 @@
 /* config.c - the config command: CONFIG GET and CONFIG SET on one node. */
 #include "ctl.h"
 
+#include "hearsay/conf.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,6 +62,10 @@ enum exit_status run_config(const struct options *o)
             "use 'config get PATTERN' or 'config set NAME VALUE'. Quote a value that has spaces");
     if (sets && o->entries_n > 1)
         die(EXIT_CANNOT_ASK, "config set changes one node, so give only one address");
+    /* The node accepts these names, because tools for Redis set them. */
+    for (int i = 1; sets && i < o->args_n; i += 2)
+        if (hs_conf_is_ignored(o->args[i], strlen(o->args[i])))
+            die(EXIT_REFUSED, "hearsayd ignores '%s', so nothing was changed", o->args[i]);
     server_open(&s, o, NULL, 0);
     enum exit_status status = sets ? set(&s, o) : get(&s, o);
     server_close(&s);
