@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DEFAULT_PORT = 6379 };
+enum { DEFAULT_PORT = 6379, FLEET_PORT = 7380 };
 
 static const char *variable(const char *name)
 {
@@ -64,6 +64,41 @@ void entry_choose(struct options *o, const char *hosts, uint16_t port)
         take_list(o, hosts, port, true);
     else
         take_list(o, from_environment != NULL ? from_environment : "127.0.0.1", port, false);
+    o->is_unaddressed =
+        hosts == NULL && port == 0 && from_environment == NULL && o->remote.socket_path == NULL;
     if (o->password == NULL)
         o->password = variable("REDISCLI_AUTH");
+}
+
+static bool accepts(const struct options *o, const struct entry_point *e)
+{
+    struct server s;
+    if (server_connect(&s, o, e) != 0)
+        return false;
+    server_close(&s);
+    return true;
+}
+
+/* hearsayd checks the number of arguments before the login, so no other server gets a password. */
+static bool lacks_hearsayd(const struct options *o, const struct entry_point *e)
+{
+    struct server s;
+    struct hs_reply reply;
+    if (server_connect(&s, o, e) != 0)
+        return true;
+    bool is_other = HS_REMOTE_CALL(&s.remote, &reply, "HEARSAY") == 0 &&
+                    (reply_is_unknown_command(&reply) || hs_reply_starts(&reply, "NOAUTH"));
+    server_close(&s);
+    return is_other;
+}
+
+void entry_find_local(struct options *o)
+{
+    struct entry_point fleet = o->entries[0];
+    fleet.port = FLEET_PORT;
+    bool has_member = accepts(o, &fleet);
+    if (has_member && lacks_hearsayd(o, &o->entries[0]))
+        o->entries[0] = fleet;
+    else if (!has_member && !accepts(o, &o->entries[0]))
+        o->entries[o->entries_n++] = fleet; /* a command may wait for the start of either node */
 }

@@ -66,10 +66,7 @@ static void connect_to_entry(struct server *s, const struct options *o)
                  s->remote.error);
     }
     die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
-        err == -ECONNREFUSED
-            ? ". Name a running node with -h and -p, or in HEARSAY_ADDR. The packaged "
-              "fleet member has port 7380."
-            : "");
+        err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR." : "");
 }
 
 /* Redis's own words for this fill a screen. */
