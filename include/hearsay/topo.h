@@ -216,6 +216,7 @@ struct hs_topo {
     bool is_fleet;     /* the local node is a fleet member */
     bool is_rejected;  /* the local node is isolated, and has failed a TLS handshake */
     bool was_removed;  /* its fleet has removed the local node, which has not joined again */
+    bool was_admitted; /* this process has been a member of its fleet, and was not removed */
     enum hs_life life; /* the local node's life-cycle state */
     enum hs_exclusion exclusion;
     bool is_cut_off;            /* the local fleet member may not hear most of its fleet */

@@ -48,9 +48,10 @@ bool http_is_ready(const struct hs_status_report *h, char *why, size_t n)
         snprintf(why, n, "ok, but degraded: %s", r->summary);
     else if (r->verdict == HS_HEALTH_DOWN)
         snprintf(why, n, "%s: %s",
-                 h->facts.topo->is_fleet ? "not a member"
-                 : h->facts.topo->ok     ? "the cluster is down"
-                                         : "cluster state is fail",
+                 t->was_admitted && t->life == HS_LIFE_JOINING ? "cut off"
+                 : t->is_fleet                                 ? "not a member"
+                 : t->ok                                       ? "the cluster is down"
+                                                               : "cluster state is fail",
                  r->summary);
     else
         snprintf(why, n, "no current view of the monitored cluster (%s): %s",

@@ -305,6 +305,7 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->is_cut_off = c->fleet.is_cut_off;
     t->is_rejected = c->fleet.is_rejected;
     t->was_removed = c->fleet.was_removed;
+    t->was_admitted = c->fleet.joined_at != 0 && !t->was_removed;
     t->clones_n = c->fleet.clones_n;
 }
 

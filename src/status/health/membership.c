@@ -27,6 +27,10 @@ static void add_join_error(struct assessment *a, const char *error)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Upgrade that node to 1.10.0 first",
                          "this node cannot join, and refuses the release at %s, port %u", old->ip,
                          old->port);
+    else if (a->topo->was_admitted)
+        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
+                         "Check the network of this host. The node rejoins by itself",
+                         "this member has lost contact with all other members: %s", error);
     else if (a->topo->is_fleet && a->facts->other_port != 0)
         health_add_cause(
             a, HS_HEALTH_NOT_JOINED, NULL, remedy,

@@ -135,6 +135,23 @@ START_TEST(the_restart_of_its_only_peer_is_no_outage_of_a_member)
 }
 END_TEST
 
+START_TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join)
+{
+    static struct hs_health_report report;
+    struct hs_health_node nodes[2];
+    struct hs_topo *t = fleet_with((struct losses){.ok_n = 2});
+
+    t->life = HS_LIFE_JOINING;
+    t->was_admitted = _i == 1;
+    hs_health_assess(&(struct hs_health_facts){.topo = t, .join_error = "refused"}, nodes, &report);
+    ck_assert_int_eq(report.problems[0].code, HS_HEALTH_NOT_JOINED);
+    ck_assert_str_eq(report.problems[0].evidence,
+                     _i == 1 ? "this member has lost contact with all other members: refused"
+                             : "this node cannot join: refused");
+    hs_topo_destroy(t);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("health members");
@@ -144,6 +161,8 @@ int main(void)
                         sizeof(tolerances) / sizeof(tolerances[0]));
     tcase_add_test(t, only_a_connected_fleet_member_with_its_list_tolerates_losses);
     tcase_add_loop_test(t, the_restart_of_its_only_peer_is_no_outage_of_a_member, 0, 3);
+    tcase_add_loop_test(t, a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join,
+                        0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
