@@ -12,6 +12,7 @@ struct hs_ask_member {
     struct hs_node_id id;
     uint32_t process;          /* 0 if unknown */
     enum hs_presence presence; /* a suspected member is up */
+    bool is_suspected;         /* the journal of changes does not cover this */
     bool lacks_asks;           /* the member is known to be Redis or Valkey */
     bool is_restarting;        /* the member is up, but its process has announced its end */
 };

@@ -3,6 +3,7 @@
 """HEARSAY ASK and REPLY, PUBSUB NUMSUB, and hearsayctl ask and answer, among real members."""
 import contextlib
 import json
+import select
 import signal
 import socket
 import subprocess
@@ -10,7 +11,7 @@ import subprocess
 import lib
 from lib import CTL, resp
 from lib.daemon import Node
-from lib.fleet_case import FleetCase, ctl, join
+from lib.fleet_case import FleetCase, ctl, join, states
 
 LONG_MS = 30000
 
@@ -227,6 +228,14 @@ class Changes(AskCase):
         nodes[2].process.wait()
         got = result(nodes[0].call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 60000))
         self.assertEqual((got["confirmed"], got["missing"]), (2, [["n2", "restarted"]]))
+
+    def test_a_count_ends_before_an_older_ask_that_awaits_a_suspected_member(self):
+        near, far = self.cluster(2, "--fleet", "asks")
+        far.kill()
+        self.wait(lambda: "pfail" in states(near).values())
+        asker = self.begin(near, "c", "m", "TIMEOUT", 2900)
+        self.assertEqual(near.call("PUBSUB", "NUMSUB", "c"), ["c", 0])
+        self.assertEqual(select.select([asker.sock], [], [], 0)[0], [])
 
     def test_a_stopping_member_runs_a_publish_or_closes_the_connection(self):
         stopping, other = self.cluster(2, "--fleet", "asks")

@@ -54,6 +54,8 @@ struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_c
     if (t == NULL || table_add(a, &id, cmd->publish.ask, cmd->publish.v, t) == NULL) {
         tally_destroy(a, t);
         a->conf.finish(a->conf.ctx, tag, NULL);
+    } else if (cmd->publish.suspects_wait_ms != 0) {
+        t->suspects_until = now.ms + cmd->publish.suspects_wait_ms;
     }
     return id;
 }

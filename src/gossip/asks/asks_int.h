@@ -100,6 +100,7 @@ struct tally {
     uint64_t subscribers_n;
     uint64_t reviewed_version;
     int64_t review_at;
+    int64_t suspects_until; /* the end of the wait for suspected members, or 0 */
     int64_t reminded_at, remind_at, remind_ms;
     int64_t backoff_until; /* no awaited member is due earlier, as of `losses_n` */
     uint64_t losses_n;

@@ -140,13 +140,23 @@ static void review(struct hs_asks *a, struct tally *t)
     t->reviewed_version = a->members_version;
 }
 
+static void give_up_suspects(const struct hs_asks *a, struct tally *t)
+{
+    for (uint32_t i = tally_next_awaited(t, 0); i != HS_NIL; i = tally_next_awaited(t, i + 1))
+        if (hs_core_member_with(a->conf.core, &audience_at(t->audience, i)->member.id).is_suspected)
+            give_up(t, &t->outcomes.p[i], HS_MISSING_TIMEOUT);
+}
+
 /* Returns when the tally next has work. */
 int64_t tally_advance(struct hs_asks *a, struct ask *ask)
 {
     struct tally *t = ask->tally;
 
     ask->id.incarnation = hs_core_own_incarnation(a->conf.core, &ask->id);
-    if (a->now_ms >= hs_min(t->review_at, ask->ends_at))
+    if (a->now_ms >= hs_min(t->review_at, ask->ends_at)) {
         review(a, t);
+        if (t->suspects_until != 0 && a->now_ms >= t->suspects_until)
+            give_up_suspects(a, t);
+    }
     return hs_min(hs_min(t->review_at, ask->ends_at), reminders_advance(a, ask));
 }

@@ -227,6 +227,9 @@ static void answer_counts(struct hs_resp_sink *out, struct session *s, struct co
     }
 }
 
+/* A member can stay suspected for an hour. This covers a distant member that is alive. */
+enum { COUNT_SUSPECTS_WAIT_MS = 300 };
+
 struct batch *commands_ask_counts(struct call *c)
 {
     const struct hs_arg channel = {.p = COUNT_CHANNEL, .n = sizeof(COUNT_CHANNEL) - 1};
@@ -242,6 +245,7 @@ struct batch *commands_ask_counts(struct call *c)
     for (size_t i = 2; i < c->argc; i++)
         memcpy(commands_batch_add(r, &channel, c->argv[i].n), c->argv[i].p, c->argv[i].n);
     r->base.cmd.publish.ask.timeout_ms = HS_ASK_COUNT_TIMEOUT_MS;
+    r->base.cmd.publish.suspects_wait_ms = COUNT_SUSPECTS_WAIT_MS;
     r->base.is_count = true;
     r->answer = answer_counts;
     c->s->asks = &r->base;
