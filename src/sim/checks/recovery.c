@@ -22,6 +22,7 @@ void recovery_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     if (a->note.what == HS_NOTE_UNSTABLE && fleet_host_of(s, &a->note.id) == i)
         s->nodes[i].held_at = s->now;
+    s->recovery.throttles_n += a->note.what == HS_NOTE_THROTTLED;
 }
 
 static bool were_never_held(const struct hs_sim *s, const uint8_t *set, char *why, size_t n)
@@ -36,7 +37,7 @@ static bool were_never_held(const struct hs_sim *s, const uint8_t *set, char *wh
     return true;
 }
 
-/* "load below TIME" or "no holds [of SET]". `set` has room for every node. */
+/* "load below TIME", "no throttling" or "no holds [of SET]". `set` has room for every node. */
 bool recovery_holds(struct hs_sim *s, const struct words *w, uint8_t *set, bool *known, char *why,
                     size_t n)
 {
@@ -50,6 +51,10 @@ bool recovery_holds(struct hs_sim *s, const struct words *w, uint8_t *set, bool 
 
         snprintf(why, n, "a node has used %lld us per second", (long long)us);
         return us > 0 && us < limit_us;
+    }
+    if (is(w->w[1], "throttling")) {
+        snprintf(why, n, "members have exceeded their budgets %u times", r->throttles_n);
+        return r->throttles_n == 0;
     }
     *known = is(w->w[1], "holds");
     if (*known && w->n == 2)

@@ -9,6 +9,7 @@ struct words;
 
 struct recovery {
     int64_t measured_at, used_us; /* at the last `measure` */
+    uint32_t throttles_n;
 };
 
 void recovery_start(struct hs_sim *s);

@@ -80,6 +80,10 @@ static bool build(struct hs_sim *s, const struct words *w, struct hs_cmd *cmd,
 
     if (is(w->w[2], "setslot"))
         return build_setslot(s, w, cmd, range);
+    if (is(w->w[2], "report")) {
+        *cmd = (struct hs_cmd){.type = HS_CMD_SELF_REPORT, .self_report = w->w[3]};
+        return w->n == 4;
+    }
     for (uint32_t k = 0; k < sizeof(commands) / sizeof(commands[0]); k++) {
         if (strcmp(commands[k].name, w->w[2]) != 0)
             continue;
