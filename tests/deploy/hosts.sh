@@ -12,9 +12,9 @@ set -euo pipefail
 WHAT=$1 PACKAGE=$(realpath "$2") BASE=$(realpath "$3") DIR=$(realpath -m "$4")
 PLAYBOOK=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../deploy/ansible/hearsay.yml")
 HOSTS="1 2 3 4 5 6" BOOT_S=120 LATER_S=60
-KIND=deb PREFIX=usr
+KIND=deb PREFIX=usr INSTANCE=
 [[ $PACKAGE == *.deb ]] || KIND=archive PREFIX=usr/local HOSTS="1 2"
-[ "$WHAT" != inventories ] || HOSTS="1 2 3 4"
+[ "$WHAT" != inventories ] || HOSTS="1 2 3 4" INSTANCE=fleet
 [ "$WHAT" != upgrade ] || HOSTS="1 2"
 SMALL_FLEET=(-e hearsay_fleet=prod -e hearsay_dns_port=53 -e '{"hearsay_services": ["web 80 none"]}'
     -e hearsay_consul_port=8500 -e hearsay_consul_register=true -e hearsay_consul_token=secret)
@@ -230,6 +230,9 @@ become_a_fleet() {
     apply "${fleet[@]}" -e "hearsay_keys=$KEY"
     within $LATER_S both_have passing services || fail "the hosts do not form a fleet"
     pid=$(enter 1 --all systemctl show -P MainPID hearsayd)
+    ! run_playbook "${fleet[@]}" -e "hearsay_keys=$KEY" -e hearsay_instance=fleet ||
+        fail "a host gets a second member"
+    grep -A 1 'runs no member' "$DIR/play.log" | grep -q ^fatal || fail "$(tail "$DIR/play.log")"
     apply "${fleet[@]}" -e "{\"hearsay_keys\": \"$KEY\\n$new\"}"
     within $LATER_S both_have ' 2 of 2 ' keys || fail "the second key is not loaded"
     [ "$(enter 1 --all systemctl show -P MainPID hearsayd)" = "$pid" ] ||
@@ -243,7 +246,7 @@ batches() {
 }
 
 hosts_with() { # hosts_with TEXT: counts the hosts whose configuration has the text
-    grep -lF "$1" "$DIR"/?/etc/hearsay/hearsay.conf | wc -l
+    grep -lF "$1" "$DIR"/?/etc/hearsay/"${INSTANCE:-hearsay}".conf | wc -l
 }
 
 # The seeds are last in the inventory, and new. The service's check probes the member's own port.
@@ -295,7 +298,8 @@ refused() {
 have_started() { # have_started COUNTS: how often each host has started hearsayd
     local n counts
     counts=$(for n in $HOSTS; do
-        enter "$n" --all journalctl -q -u hearsayd | grep -c 'Ready to accept connections'
+        enter "$n" --all journalctl -q -u "hearsayd${INSTANCE:+@$INSTANCE}" |
+            grep -c 'Ready to accept connections'
     done | xargs)
     [ "$counts" = "$1" ] || fail "the hosts have started $counts times, and not $1 times"
     echo "ok: the hosts have started $1 times"
@@ -324,8 +328,9 @@ hearsay_seeds
 ansible_user=root
 hearsay_fleet=prod
 hearsay_dns_port=8600
+hearsay_instance=fleet
 hearsay_batches=[1]
-hearsay_services=["web 6379 tcp"]
+hearsay_services=["web 7380 tcp"]
 INVENTORY
     echo "hearsay_key_file=$DIR/keys" >>"$DIR/hosts"
 }
@@ -344,8 +349,10 @@ inventories() {
     "$DIR/programs/usr/bin/hearsayctl" keygen >"$DIR/keys"
     apply
     within $LATER_S resolves_all || fail "DNS lacks a host"
-    [ "$(hosts_with 'join node-1:6379 10.0.0.2:6379')" = 3 ] || fail "the hosts have other seeds"
+    [ "$(hosts_with 'join node-1:7380 10.0.0.2:7380')" = 3 ] || fail "the hosts have other seeds"
     have_started "1 1 1 1"
+    enter 2 --all env REDISCLI_AUTH="two words" hearsayctl status ||
+        fail "hearsayctl finds no member"
     apply --limit third -e '{"hearsay_extra": ["loglevel verbose"]}'
     have_started "1 1 2 1"
     sed -i 's/^third .*/& hearsay_extra="[\\"loglevel verbose\\"]"/' "$DIR/hosts"
@@ -370,7 +377,7 @@ inventories() {
 
     # A member that is its own only seed is healthy, but in a fleet of its own.
     members=(--limit fourth -e hearsay_wait_seconds=15 -e hearsay_fleet=other)
-    enter 4 --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf*'
+    enter 4 --all sh -c 'systemctl stop hearsayd@fleet && rm /var/lib/hearsay/fleet/nodes.conf*'
     refused 'The seeds do not list fourth' "${members[@]}" -e '{"hearsay_join": []}'
     refused 'cannot join: seed 10.0.0.99' "${members[@]}" -e '{"hearsay_join": ["10.0.0.99:6379"]}'
 }

@@ -3,7 +3,11 @@ hearsay_deb: build-package/hearsay.deb
 # The binary archive on this machine, from tools/dev package tar. If set, the role unpacks the archive
 # into /usr/local instead, and uses no package manager.
 hearsay_archive: ""
-hearsay_port: 6379
+# With `fleet`, the node has the unit, the files and the port of a member that is installed by hand:
+# hearsayd@fleet, /etc/hearsay/fleet.conf, /var/lib/hearsay/fleet and 7380. Empty: hearsayd,
+# /etc/hearsay/hearsay.conf, /var/lib/hearsay and 6379. Do not change this for an installed host.
+hearsay_instance: ""
+hearsay_port: "{{ 7380 if hearsay_instance == 'fleet' else 6379 }}"
 # What the node listens on beside loopback, and tells the others: an IP address or a host name. Set it
 # in the inventory if SSH uses another network. All hosts must be able to resolve the seeds' names.
 hearsay_address: "{{ ansible_host | default(inventory_hostname) }}"

@@ -1,8 +1,8 @@
 # A new release can refuse a configuration that has not changed.
 - name: The installed hearsayd accepts the configuration, or else add the line that it names to hearsay_extra
   ansible.builtin.command: >-
-    runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd /etc/hearsay/hearsay.conf
-    --dir /var/lib/hearsay --check-config
+    runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd {{ hearsay_conf_file }}
+    --dir {{ hearsay_state_dir }} --check-config
   changed_when: false
   listen: Restart the node
 
@@ -12,7 +12,7 @@
 
 - name: Reload the node
   ansible.builtin.systemd:
-    name: hearsayd
+    name: "{{ hearsay_service }}"
     state: reloaded
   when: hearsay_unit.status.ActiveState == 'active'
 
@@ -40,7 +40,7 @@
 
 - name: Restart
   ansible.builtin.systemd:
-    name: hearsayd
+    name: "{{ hearsay_service }}"
     state: restarted
     no_block: true
   when: hearsay_is_installed | bool or not ansible_check_mode
@@ -49,8 +49,10 @@
 # The start of a member that reaches no seed does not end by itself.
 - name: Wait until the start has ended
   ansible.builtin.shell: >-
-    test -z "$(systemctl show --value -p Job hearsayd)" && systemctl -q is-active hearsayd ||
-    { systemctl status --no-pager --full hearsayd; {{ hearsay_ctl }} -p {{ hearsay_port }} status; false; }
+    test -z "$(systemctl show --value -p Job {{ hearsay_service }})" &&
+    systemctl -q is-active {{ hearsay_service }} ||
+    { systemctl status --no-pager --full {{ hearsay_service }};
+    {{ hearsay_ctl }} -p {{ hearsay_port }} status; false; }
   environment: "{{ hearsay_client_env }}"
   register: hearsay_started
   until: hearsay_started.rc == 0

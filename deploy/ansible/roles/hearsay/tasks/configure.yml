@@ -47,23 +47,33 @@
 
 # --diff also shows the lines that a change removes.
 - name: Look whether the installed configuration may have a secret
-  ansible.builtin.command: grep -qsiE {{ hearsay_secret_pattern | quote }} /etc/hearsay/hearsay.conf
+  ansible.builtin.command: grep -qsiE {{ hearsay_secret_pattern | quote }} {{ hearsay_conf_file }}
   register: hearsay_old_secret
   failed_when: false
   changed_when: false
   check_mode: false
   when: ansible_diff_mode
 
+# The unit would create this directory only at its first start, after the check below.
+- name: The node has a directory for its state
+  ansible.builtin.file:
+    path: "{{ hearsay_state_dir }}"
+    state: directory
+    owner: hearsay
+    group: hearsay
+    mode: "0750"
+  when: hearsay_instance | length > 0
+
 - name: The configuration is in place, if hearsayd takes it
   ansible.builtin.template:
     src: hearsay.conf.j2
-    dest: /etc/hearsay/hearsay.conf
+    dest: "{{ hearsay_conf_file }}"
     owner: root
     group: hearsay
     mode: "0640"
     # As the service's user, who must be able to read every file that the configuration names.
     validate: >-
-      /bin/sh -c 'runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd - --dir /var/lib/hearsay
+      /bin/sh -c 'runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd - --dir {{ hearsay_state_dir }}
       --check-config < "$0"' %s
   diff: >-
     {{ ansible_diff_mode and hearsay_old_secret.rc != 0
@@ -78,21 +88,21 @@
 
 - name: The unit has a directory for drop-ins
   ansible.builtin.file:
-    path: /etc/systemd/system/hearsayd.service.d
+    path: /etc/systemd/system/{{ hearsay_service }}.service.d
     state: directory
     mode: "0755"
   when: hearsay_agent_for | length > 0 or hearsay_needs_fleet_drop_in | bool
 
 - name: The unit has an agent's permissions only if the node is an agent
   ansible.builtin.file:
-    path: /etc/systemd/system/hearsayd.service.d/agent.conf
+    path: /etc/systemd/system/{{ hearsay_service }}.service.d/agent.conf
     src: "{{ hearsay_agent_drop_in if hearsay_agent_for else omit }}"
     state: "{{ 'link' if hearsay_agent_for else 'absent' }}"
   notify: Restart the node
 
 - name: The unit has a fleet member's priority and low ports only if the node needs them
   ansible.builtin.file:
-    path: /etc/systemd/system/hearsayd.service.d/fleet.conf
+    path: /etc/systemd/system/{{ hearsay_service }}.service.d/fleet.conf
     src: "{{ hearsay_fleet_drop_in if hearsay_needs_fleet_drop_in | bool else omit }}"
     state: "{{ 'link' if hearsay_needs_fleet_drop_in | bool else 'absent' }}"
   notify: Restart the node
@@ -119,7 +129,7 @@
 
 - name: The node starts after a boot
   ansible.builtin.systemd:
-    name: hearsayd
+    name: "{{ hearsay_service }}"
     enabled: true
     daemon_reload: true
   register: hearsay_unit

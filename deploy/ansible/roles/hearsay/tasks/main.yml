@@ -20,6 +20,14 @@
   register: hearsay_other
   failed_when: hearsay_other.stat.exists and not hearsay_other.stat.islnk
 
+# The host would get a second member, and its programs would still use the first member.
+- name: The unit hearsayd runs no member, or else leave hearsay_instance empty for this fleet
+  ansible.builtin.shell: >-
+    ! { systemctl -q is-enabled hearsayd && grep -q '^fleet ' /etc/hearsay/hearsay.conf; }
+  when: hearsay_instance | length > 0
+  changed_when: false
+  check_mode: false
+
 - name: Prepare the role's commands
   ansible.builtin.import_tasks: login.yml
 

@@ -1,4 +1,8 @@
 hearsay_prefix: "{{ '/usr/local' if hearsay_archive else '/usr' }}"
+hearsay_service: "hearsayd{{ '@' ~ hearsay_instance if hearsay_instance else '' }}"
+hearsay_conf_file: "/etc/hearsay/{{ hearsay_instance or 'hearsay' }}.conf"
+hearsay_state_dir: "/var/lib/hearsay{{ '/' ~ hearsay_instance if hearsay_instance else '' }}"
+hearsay_usual_port: "{{ 7380 if hearsay_instance | default('') == 'fleet' else 6379 }}"
 hearsay_has_password: "{{ hearsay_password | default('', true) | string | length > 0 }}"
 hearsay_password_file: /run/hearsay-role-password
 hearsay_client_file: /run/hearsay-role-client
@@ -31,7 +35,7 @@ hearsay_apt_install: >-
 # hostvars lacks the role's defaults. A host may resolve its own name to a loopback address.
 hearsay_seed_addresses: >-
   {%- set all = [] -%}
-  {%- set usual_port = 6379 if 'hearsay_port' in hostvars[inventory_hostname].keys() | list
+  {%- set usual_port = hearsay_usual_port if 'hearsay_port' in hostvars[inventory_hostname].keys() | list
       else hearsay_port -%}
   {%- for name in hearsay_seed_hosts -%}
   {%- set seed = hostvars[name] -%}
