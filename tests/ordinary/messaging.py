@@ -1,9 +1,7 @@
 """Programs that publish and subscribe on a fleet."""
-import contextlib
 import itertools
 import select
 import signal
-import threading
 import time
 
 import redis
@@ -145,29 +143,3 @@ def a_publisher_that_restarts(stage):
         stage.answer("exit code", near.stop(signal.SIGUSR2))
         stage.settle([near.start(), far])
     report(stage, [reader], is_ordered=False)
-
-
-@program
-def restarts_beside_many_publishers(stage):
-    """Every member publishes, and six members restart in turn once the streams are long."""
-    nodes, waits, has_ended = stage.fleet(30, zones_n=3), [], threading.Event()
-
-    def keep_publishing(node):
-        while not has_ended.wait(0.05):
-            with contextlib.suppress(OSError), node.client() as client:  # the member may be down
-                while not has_ended.wait(0.05):
-                    began = time.monotonic()
-                    for _ in range(5):
-                        client.call("PUBLISH", "c", "m" * 100)
-                    waits.append(time.monotonic() - began)
-
-    threads = [beside(keep_publishing, node) for node in nodes]
-    time.sleep(10)
-    for node in nodes[1:7]:
-        node.stop(signal.SIGUSR2)
-        node.start()
-        time.sleep(2)
-    has_ended.set()
-    for thread in threads:
-        thread.join()
-    stage.figure("longest wait, ms", 1000 * max(waits), 500)

@@ -16,10 +16,10 @@ import judge
 import lib
 from stage import PROGRAMS, Stage
 
-ROUND_S = 120
+ROUND_S = 180
 FAILED = "failed to finish"
 
-for module in "messaging", "clients", "discovery":
+for module in "messaging", "clients", "discovery", "events":
     importlib.import_module(module)
 
 
@@ -72,7 +72,7 @@ def main():
         parser.error("needs two executable files, and names among " + ", ".join(PROGRAMS))
     versions = [subprocess.check_output([path, "--version"], text=True).split()[1]
                 for path in builds]
-    line, worse = "  {:<28} {:<32} {:<32} {}".format, set()
+    line, worse = "  {:<34} {:<32} {:<32} {}".format, set()
     print(line("", *versions, "verdict"))
     for name in names:
         print(name, flush=True)

@@ -59,13 +59,12 @@ class Stage(FleetCase):
         self.figure("CPU, ms", sum(map(cpu_ms, running)), 50)
         self.figure("peak memory, MiB", max(map(peak_mib, running)), 4)
 
-    def fleet(self, n, *args, zones_n=0):
+    def fleet(self, n, *args):
         """Members on loopback."""
         nodes = [self.keep(lib.Server("hearsayd")) for _ in range(n)]
-        for i, node in enumerate(nodes):
+        for node in nodes:
             node.args = [lib.HEARSAYD, "--fleet", "ordinary", "--bind", "127.0.0.1", "--port",
                          node.port, "--dir", node.dir, "--join", f"127.0.0.1:{nodes[0].port}",
-                         *(("--availability-zone", f"z{i % zones_n}") if zones_n else ()),
                          *(args if node is nodes[0] else ())]
             node.start()
         self.settle(nodes)
