@@ -66,10 +66,11 @@ install(FILES deploy/compose/compose.yaml deploy/compose/web.py
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay RENAME copyright)
 install(FILES ${made}/changelog.gz ${made}/changelog.Debian.gz
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay)
-# Not README.md, whose first commands are those of a checkout; these link to each other only.
+# README.md and the contributors' pages need a checkout, so they are left out. The installed pages
+# link only to each other, which tests/docs/test_links.py checks.
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay
         FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN "*.png" PATTERN "*.py"
-        PATTERN "*.sh")
+        PATTERN "*.sh" PATTERN "internals" EXCLUDE PATTERN "CONTRIBUTING.md" EXCLUDE)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_SET_DESTDIR ON) # some files are for /etc, outside the prefix

@@ -41,6 +41,8 @@ class Contents(lib.Case):
                       (tree / "lib/systemd/system/hearsayd@.service").read_text())
         for name in "man/man8/hearsayd.8.gz", "doc/hearsay/examples/fleet.conf":
             self.assertTrue((tree / "share" / name).is_file(), name)
+        for name in "internals", "CONTRIBUTING.md":
+            self.assertFalse((tree / "share/doc/hearsay" / name).exists(), name)
 
     def test_every_library_has_a_version_and_a_licence(self):
         tree = unpack(self.directory())

@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
 # test: group=compute jobs=quick
-"""Every link in the manual, and every page named in the source, leads somewhere."""
+"""Every link in the manual, and every page named in the source, leads somewhere.
+
+Packages install docs/ without the contributors' pages, so an installed page may link only to
+installed files. The contributors' pages are read in a checkout, and may link to the source.
+"""
 import collections
 import os
 import pathlib
@@ -14,6 +18,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ("bench", "deploy", "docs", "include", "src", "tests", "tools", ".ci")
 # Captured data, and tests that name pages which deliberately do not exist.
 SKIPPED = ("tests/docs/", "tests/fuzz/corpus/", "tests/golden/", "tests/lint/")
+# The parts of docs/ that deploy/install.cmake leaves out.
+FOR_CONTRIBUTORS = ("internals", "CONTRIBUTING.md")
 
 FENCED = re.compile(r"^ *```.*?^ *```", re.M | re.S)
 CODE = re.compile(r"`[^`\n]*`")
@@ -65,13 +71,18 @@ def links(page, text):
                 yield n, link, pathlib.Path(target), anchor
 
 
-def broken_links(root):
+def is_installed(root, path):
     docs = root / "docs"
+    return path.is_relative_to(docs) and not any(path.is_relative_to(docs / name)
+                                                 for name in FOR_CONTRIBUTORS)
+
+
+def broken_links(root):
     for page, text in text_files(root):
         for n, link, target, anchor in links(page, text) if page.suffix == ".md" else ():
             why = why_broken(target, anchor)
-            if why is None and page.is_relative_to(docs) and not target.is_relative_to(docs):
-                why = "outside docs/, which is installed on its own"
+            if why is None and is_installed(root, page) and not is_installed(root, target):
+                why = "packages install this page, but not the target"
             if why:
                 yield f"{page.relative_to(root)}:{n}: {link}: {why}"
 
@@ -93,11 +104,11 @@ def broken_mentions(root):
 
 
 def unlisted_pages(root):
-    index = root / "docs/README.md"
-    listed = {index, *(target for _, _, target, _ in links(index, index.read_text()))}
     for page in sorted((root / "docs").rglob("*.md")):
-        if page not in listed:
-            yield f"{page.relative_to(root)}: not listed in docs/README.md"
+        name = "docs/README.md" if is_installed(root, page) else "docs/CONTRIBUTING.md"
+        index = root / name
+        if page not in {index, *(target for _, _, target, _ in links(index, index.read_text()))}:
+            yield f"{page.relative_to(root)}: not listed in {name}"
 
 
 class Manual(unittest.TestCase):
@@ -113,6 +124,11 @@ class Manual(unittest.TestCase):
 
     def test_the_index_lists_every_page(self):
         self.assert_none(unlisted_pages(ROOT))
+
+    def test_packages_leave_out_exactly_the_contributors_pages(self):
+        excluded = re.findall(r'PATTERN "(\S+)" EXCLUDE',
+                              (ROOT / "deploy/install.cmake").read_text())
+        self.assertCountEqual(excluded, FOR_CONTRIBUTORS)
 
 
 class Checker(unittest.TestCase):
@@ -142,7 +158,21 @@ class Checker(unittest.TestCase):
             "README.md:1: gone.png: no such file",
             "README.md:2: docs/a.md#comment: no such heading",
             "docs/a.md:5: #gone: no such heading",
-            "docs/a.md:5: ../README.md: outside docs/, which is installed on its own"])
+            "docs/a.md:5: ../README.md: packages install this page, but not the target"])
+
+    def test_an_installed_page_may_not_link_to_a_contributors_page(self):
+        root = self.tree({"docs/a.md": "[b](internals/b.md)\n[c](CONTRIBUTING.md)\n",
+                          "docs/internals/b.md": "", "docs/CONTRIBUTING.md": "",
+                          "README.md": "[b](docs/internals/b.md)"})
+        self.assertEqual(list(broken_links(root)), [
+            "docs/a.md:1: internals/b.md: packages install this page, but not the target",
+            "docs/a.md:2: CONTRIBUTING.md: packages install this page, but not the target"])
+
+    def test_a_contributors_page_may_link_to_source_that_exists(self):
+        root = self.tree({"src/x.c": "", "docs/CONTRIBUTING.md": "[x](../src/x.c) [src](../src)",
+                          "docs/internals/b.md": "[x](../../src/x.c) [y](../../src/y.c)"})
+        self.assertEqual(list(broken_links(root)),
+                         ["docs/internals/b.md:1: ../../src/y.c: no such file"])
 
     def test_stale_page_names_in_the_source_are_reported(self):
         root = self.tree({
@@ -157,6 +187,12 @@ class Checker(unittest.TestCase):
     def test_a_page_missing_from_the_index_is_reported(self):
         root = self.tree({"docs/README.md": "[a](a.md)", "docs/a.md": "", "docs/x/b.md": ""})
         self.assertEqual(list(unlisted_pages(root)), ["docs/x/b.md: not listed in docs/README.md"])
+
+    def test_the_contributors_pages_have_their_own_index(self):
+        root = self.tree({"docs/README.md": "", "docs/CONTRIBUTING.md": "[a](internals/a.md)",
+                          "docs/internals/a.md": "", "docs/internals/b.md": ""})
+        self.assertEqual(list(unlisted_pages(root)),
+                         ["docs/internals/b.md: not listed in docs/CONTRIBUTING.md"])
 
 
 if __name__ == "__main__":

@@ -90,8 +90,14 @@ class Tidy(unittest.TestCase):
         self.accepts(function(60) + "\n" + function(60))
 
     def test_long_files(self):
-        self.accepts("int x;\n" * 399)
-        self.refuses("int x;\n" * 400, "file of 401 lines")
+        self.accepts("int x;\n" * 400)
+        self.refuses("int x;\n" * 401, "file of 401 lines")
+
+    def test_only_the_first_comment_is_exempt_from_the_length(self):
+        head = "/* a.c - a file.\n" + " * More.\n" * 50 + " */\n"
+        self.accepts("int x;\n" * 400, head=head)
+        self.refuses("int x;\n" * 401, "file of 401 lines", head=head)
+        self.refuses("/* Another. */\n" + "int x;\n" * 400, "file of 401 lines", head=head)
 
     def test_long_files_may_give_a_reason(self):
         self.accepts("int x;\n" * 500, head="/* a.c - a file.\n *\n * Length: one table. */\n")

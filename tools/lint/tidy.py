@@ -126,12 +126,14 @@ def long_functions(src):
 
 
 def long_file(src):
-    if not src.is_c or len(src.lines) <= FILE_LINES_MAX:
+    """The first comment is not counted, so that the limit never shortens an explanation."""
+    if not src.is_c:
         return
     first = next(csource.comments(src.text), (0, ""))[1]
-    if not re.search(r"^\s*\*?\s*Length: \w", first, re.MULTILINE):
-        yield 1, (f"file of {len(src.lines)} lines, more than {FILE_LINES_MAX}, and its first "
-                  "comment has no line 'Length: reason'")
+    lines = len(src.lines) - len(first.splitlines())
+    if lines > FILE_LINES_MAX and not re.search(r"^\s*\*?\s*Length: \w", first, re.MULTILINE):
+        yield 1, (f"file of {lines} lines without its first comment, more than {FILE_LINES_MAX}, "
+                  "and that comment has no line 'Length: reason'")
 
 
 def head_comment(src):
