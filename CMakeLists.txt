@@ -36,7 +36,7 @@ if(HS_COVERAGE)
   add_link_options(-fprofile-instr-generate)
 endif()
 
-# The one list of plug-ins (docs/internals/plugins.md). Each is a folder of src, and has an option:
+# The one list of plug-ins (include/hearsay/plugin.h). Each is a folder of src, and has an option:
 # HS_FAILOVER and HS_DISCOVERY.
 foreach(plugin failover discovery)
   string(TOUPPER HS_${plugin} option)

@@ -1,13 +1,31 @@
-/* asks.h - broadcasts that are confirmed and answered (docs/internals/asks.md).
+/* asks.h - broadcasts that are confirmed and answered.
  *
- * The module runs beside a core, and collects for each ask which members have handed its message to
- * their subscribers. It has no clock, thread or I/O, so the daemon and the simulator both run it.
+ * The module reads a core's members and trees, changes neither, and collects for each ask which
+ * members have handed its message to their subscribers. It has no clock, thread or I/O, so the
+ * daemon and the simulator both run it.
+ *
+ * Each member writes its own items: one confirmation, once all its reactors have queued the message
+ * for their subscribers, and its numbered replies. An item names the member and its process. Relays
+ * only carry items, and the asker counts them by member. A lost item can thus only make a member
+ * missing, and a repeated item changes nothing. An item has 18 bytes. Sums would be shorter, but
+ * could neither name a member nor survive a change of parent.
+ *
+ * Items travel to the asker in reports, and in rounds:
+ * 1. Round 0 follows the publisher's tree.
+ * 2. If members are still awaited and items have stopped arriving, the asker starts the next round
+ *    with a reminder. The reminder crosses every link, and so finds a way around dead and frozen
+ *    relays.
+ * 3. Each awaited member sends a notice with the number of items that it had sent, and then those
+ *    items again. A member that has passed the message without delivering it reports `skipped`.
+ *
+ * A healthy ask costs one report per member, and the asker receives one report per child. A
+ * reminder costs two small frames per link, also between zones.
  *
  * Threads: a struct hs_asks belongs to the thread of its core.
  * Errors:  without memory, a member stays silent and is named as missing. It is never miscounted.
  * Memory:  this member's asks and other members' asks have separate limits, and each group has
  *          HS_ASKS_BYTES_MAX for replies. An open ask also takes 1 byte per member, or 9 with
- *          replies.
+ *          replies, which does not count towards that limit.
  */
 #ifndef HEARSAY_ASKS_H
 #define HEARSAY_ASKS_H

@@ -1,5 +1,21 @@
-/* core_checkpoint.h - the core's part of a checkpoint (docs/internals/restarts.md).
- * The rules of core.h for threads, errors and memory apply.
+/* core_checkpoint.h - the core's part of a checkpoint (docs/internals/fleet.md). The rules of
+ * core.h for threads, errors and memory apply.
+ *
+ * What the next process gets after a planned restart:
+ * - From the core's part: each member's record, state and deadlines (suspicion, service-hold-time,
+ *   grace and reaping), the bans, the contacts, and this member's health score and hold. The first
+ *   snapshot already has the restored members, so they cause no events.
+ * - From the other parts: the topology builder's knowledge (topo_builder/checkpoint.c), refused
+ *   registrations (consul/absences.c), and the warning dns-overflow (dns/overflow.c).
+ * - From files that also outlast a crash: the ID, tags, drain, registrations, TTL reports and probe
+ *   results. The results include the time for which a check has been critical, without the
+ *   downtime.
+ * - From systemd's descriptor store: the listening sockets, with their waiting queries.
+ *
+ * The next process finds these again: links, the choice of an address, the resolved addresses of
+ * checks, observers' reports, and the 10 s before an answer returns to one zone. These are lost:
+ * connections, open asks, counters, past events, CONFIG SET, recent recoveries, and the problem
+ * registration-contested.
  */
 #ifndef HEARSAY_CORE_CHECKPOINT_H
 #define HEARSAY_CORE_CHECKPOINT_H

@@ -1,7 +1,7 @@
 /* definitions.h - what a member says about its service instances, apart from their results.
  *
  * Definitions are a sequence of NUL-terminated fields of the form KEY=VALUE. The configuration, the
- * file of registrations and the bus all use these fields, which docs/internals/services.md lists.
+ * file of registrations and the bus all use these fields, which docs/internals/protocol.md lists.
  * "service=" begins an instance, and "check=" begins one of its checks. Readers skip unknown keys.
  *
  * Threads: struct hs_definitions and struct hs_listing are immutable, and any thread may drop them.

@@ -8,8 +8,12 @@
  * the log into the same series.
  *
  * The log is the node's only order. A position counts the entries since the start, and wraps
- * around. A notice or a change of a subscription takes the position of the log's end. It takes
- * effect between two series, once its reactor has reached that position (pubsub/order.c).
+ * around. Changes of subscriptions and notices, such as events and moved slots, take the position
+ * of the log's end. Each takes effect between two series, once its reactor has reached that
+ * position (pubsub/order.c).
+ *
+ * A pattern that starts with a wildcard defeats the channel hashes, so its reactor reads every
+ * message.
  */
 #ifndef HEARSAY_DELIVERY_H
 #define HEARSAY_DELIVERY_H

@@ -2,7 +2,17 @@
  *
  * Each handshake waits in the queue of its stage. A loop iteration first serves the established
  * connections, and then takes a step of the oldest handshake in the first queue that has one. The
- * reactors and the simulator share this rule. docs/internals/threading.md has the reasons.
+ * reactors and the simulator share this rule. After an expensive step, a reactor answers the
+ * waiting heartbeats before the next step.
+ *
+ * A handshake costs as much CPU time as seconds of heartbeats, and an abandoned handshake causes
+ * further dials. Only a lack of CPU time makes the queues wait:
+ * - A started handshake waits for its next step without a limit. If its peer has gone, it costs no
+ *   further step.
+ * - A dial is given back after 1 s. That is no missed reply, and the core dials again if it still
+ *   wants the link.
+ * - An accepted connection is shed, which means closed, after 5 s. The peer counts that as a reply,
+ *   unless it suspects this node.
  */
 #ifndef HEARSAY_HANDSHAKE_ORDER_H
 #define HEARSAY_HANDSHAKE_ORDER_H

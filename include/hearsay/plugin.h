@@ -1,7 +1,16 @@
-/* plugin.h - how an optional part plugs into the server (docs/internals/plugins.md).
+/* plugin.h - how an optional part plugs into the server.
  *
  * A plug-in defines one struct hs_plugin, and gets one struct hs_server. The server knows nothing
  * else about a plug-in. A process has one server, so a plug-in keeps its state in a static struct.
+ *
+ * call.h adds subcommands of HEARSAY, metrics.h adds metrics, and health.h adds problems. A plug-in
+ * serves its HTTP routes on its own port, as the Consul API does. At a stop, it waits for clients
+ * and disks only until hs_server.deadline.
+ *
+ * The server keeps the names and formats that all builds share: the tables of directives, events
+ * and problems, the fields of HEARSAY STATUS and /api/cluster, and the dashboard's scripts. Any
+ * hearsayctl therefore works with any build. A directive of an omitted plug-in is an error,
+ * whatever its value. guard-auth-* belongs to the server, because `join` uses it.
  *
  * Threads: the main thread, unless a member names another.
  * Errors:  a step of the start returns an exit code, from hs_server_fail().

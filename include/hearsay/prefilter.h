@@ -6,7 +6,8 @@
  *
  * The staleness rule: a table may be of any age. The core starts a new generation whenever a table
  * could hide an entry that matters, and it ignores the marks of any other generation. Within a
- * generation an old table only marks more entries. See docs/internals/threading.md.
+ * generation an old table only marks more entries. A busy owner reads only the marked entries.
+ * Marks carry no decision, so the rules for gossip exist only in the core.
  *
  * Threads: a table and an outline are immutable once they are published. Nothing else has state.
  * Errors:  none. A view has passed hs_wire_check().

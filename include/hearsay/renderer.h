@@ -4,6 +4,10 @@
  * has not begun, so every reply is newer than its request. The thread starts with the first
  * request.
  *
+ * In a fleet, the renderer works on a copy of the snapshot, so that the owner fills no third
+ * snapshot. A new route or command that lists members or instances must reach its port's renderer
+ * through commands_list(), http_answer_listing() or renders_is_long().
+ *
  * Threads: any thread may call these functions. A rendering's result is immutable.
  * Memory:  all texts of a renderer together take at most hs_render_allowance(). At that limit, a
  *          rendering waits for others to be dropped, and then fails. The thread frees the texts.

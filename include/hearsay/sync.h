@@ -7,6 +7,11 @@
  *
  * Normal builds use Concurrency Kit (CK). ThreadSanitizer builds use the same algorithm on C11
  * atomics, because the sanitizer cannot see CK's inline assembly and would report false races.
+ *
+ * A producer wakes a sleeping thread through an eventfd or a futex. io_uring's ring-to-ring
+ * messages would be slightly faster, but an eventfd also works without a ring, in signal handlers
+ * and under sanitizers. tests/models/ring.pml reproduces the race that the fences below prevent on
+ * arm64.
  */
 #ifndef HEARSAY_SYNC_H
 #define HEARSAY_SYNC_H

@@ -2,8 +2,10 @@
  *
  * The builder fills a topology from the core, attaches each member's instances, and updates the
  * catalog. It also fetches the definitions that those instances need, and serves them to other
- * members (docs/internals/services.md). It reads no clock and does no I/O, so the daemon's owner
- * and the simulator run the same code.
+ * members. It reads no clock and does no I/O, so the daemon's owner and the simulator run the same
+ * code.
+ *
+ * The core never allocates, so the builder stores the definitions.
  *
  * Threads: only the thread that steps the core.
  * Errors:  by value.

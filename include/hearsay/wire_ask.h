@@ -1,5 +1,6 @@
-/* wire_ask.h - the frames of asks (docs/internals/asks.md).
- * Part of wire.h, which states the rules for threads, errors and memory. */
+/* wire_ask.h - the frames of asks (asks.h). docs/internals/protocol.md has their layout. Part of
+ * wire.h, which states the rules for threads, errors and memory.
+ */
 #ifndef HEARSAY_WIRE_ASK_H
 #define HEARSAY_WIRE_ASK_H
 

@@ -1,5 +1,5 @@
 /* wire_checkpoint.h - the entries of a checkpoint: the view that a fleet member hands to its next
- * process (docs/internals/restarts.md). The rules of wire.h for threads, errors and memory apply.
+ * process (core_checkpoint.h). The rules of wire.h for threads, errors and memory apply.
  *
  * The next process is often another version. A reader therefore skips unknown types and further
  * numbers, and reads a missing number as 0. Never change the meaning of a type or of a number.

@@ -3,6 +3,13 @@
  * A specific address in `bind` comes first, and then the route towards the seeds. That route only
  * selects a network. The kernel's source address there may be temporary or floating, so the host's
  * oldest stable address in the network takes its place.
+ *
+ * Within that order, a network address beats loopback, and IPv4 beats IPv6. A temporary IPv6
+ * address is never chosen.
+ *
+ * The member reads up to 1,024 addresses of each family through netlink, and remembers the age of 8
+ * lost addresses. If a sandbox forbids netlink, the member takes the kernel's source address, which
+ * may be a floating address.
  */
 #include "host_int.h"
 

@@ -3,6 +3,13 @@
 hearsayd maps its pools, rings and tables at the start. Their pages become resident at each new peak
 of use, so the resident size grows for hours without any leak. A mapped block therefore counts with
 its whole writable size. A second figure has only the bytes in use, and shows far smaller leaks.
+
+The soak takes the lowest of 20 samples of both figures after each round. Neither figure shows a
+leaked entry of a table with a fixed size, or a leaked receive buffer.
+
+A node's resident size also rises by about 1 KiB for each of its first joins, with or without an
+overlay. The history of events takes most of that growth, until it has 4,096 events and about 600
+KiB. The rest is in rings and receive buffers.
 """
 import os
 import pathlib

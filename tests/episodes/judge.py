@@ -1,4 +1,23 @@
-"""Decides whether hearsay made an episode worse. docs/internals/testing.md explains each rule."""
+"""Decides whether hearsay made an episode worse.
+
+An episode is WORSE if the side with hearsay does any of the following:
+- It loses a confirmed write or a key, and the control loses none. If both sides lose keys, a
+  quarter of the keys is tolerated.
+- It loses over one second more of writes, or is down for over one second longer. Gaps under 0.35 s
+  do not count.
+- It ends with fewer synced copies.
+- It lets a protected or replaced master acknowledge a write after its successor.
+- It leaves a plain crash to the servers although no grace outlasts their timeout, or a hearsay
+  process exits by itself.
+
+The verdict is `exception` if exceptions.py finds a documented price. It is `inconclusive` if
+hearsay did not act, or if machine load or the servers' timers explain the difference. Neither load
+nor an exception excuses lost keys or confirmed writes. A run fails if over a quarter of its
+episodes are inconclusive.
+
+The fence may lengthen single outages, so runs of at least 50 episodes judge its total downtime. The
+limit is the control's total, or three quarters of that total with faults of 60 s.
+"""
 import enum
 import typing
 

@@ -2,7 +2,10 @@
 """Plays seeded episodes of faults on real servers, with hearsay and without, and compares them.
 
 The exit status is 0 if hearsay made no episode worse, 1 if it did or if the run proves too little,
-and 2 after a usage error. docs/internals/testing.md explains the output.
+and 2 after a usage error. judge.py explains the verdicts.
+
+The program needs nftables, network namespaces and `tools/dev peers`. An episode takes about 20 s;
+use three jobs per idle core. A seed does not fix the timing, so a race may need several replays.
 """
 import argparse
 import contextlib

@@ -5,6 +5,14 @@ whatever their failovers do. s0, s1 and s2 are the masters, and s3, s4 and s5 th
 a second replica of s0. g0 to g2 are the guards, and aN is the agent of sN.
 
 Most faults hit the shard of s0, because faults in different shards rarely interact.
+
+The suite `guards` draws replicas that differ or have diverged. Its node timeout of 5 s favours the
+control. Even seeds have the default guard-restart-grace, and odd seeds have none. The suite `fence`
+adds agents and local writers. In both suites, guards also boot with wrong clocks, and lose their
+files. The fault rates say nothing about production.
+
+A new fault needs a weight here and a method in actions.py. New weights change what every seed
+draws. To check the generator, pass an older release with --hearsayd, and expect its known losses.
 """
 import math
 import random

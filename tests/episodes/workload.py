@@ -1,5 +1,8 @@
 """The clients. Every server has writers of its own, which follow no redirect. They therefore find
-a new master at once, and also an old master that still takes writes."""
+a new master at once, and also an old master that still takes writes.
+
+A writer appends ten values per second, with WAIT 1.
+"""
 import contextlib
 import itertools
 import socket

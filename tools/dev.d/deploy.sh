@@ -1,5 +1,15 @@
 # shellcheck shell=bash
 # deploy: what is in deploy/ is built, installed and used.
+#
+# kubernetes: pastes the commands of the Kubernetes guide into a real cluster, while a client checks
+# every answer. The step also upgrades the previous release, and cuts a node off. It needs root,
+# micromamba and cgroup v1, runs Kubernetes 1.34, and pulls no image (tests/deploy/kubernetes). With
+# HS_KUBE_IMAGE=REPOSITORY:TAG, the step uses the current kubectl context and that image instead,
+# and skips the upgrades. The members' directories then stay on the nodes.
+#
+# hosts, archive-hosts, inventories: run the Ansible role's real tasks in containers with systemd.
+#
+# manual: runs the guide to the first hosts, an upgrade and each rollback in such containers.
 
 DEPLOY_PACKAGES=(dpkg-dev lintian debootstrap systemd-container zsh git ansible-core python3-yaml)
 BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps,nftables

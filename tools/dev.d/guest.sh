@@ -2,6 +2,15 @@
 # on linux-VERSION: runs a verb in QEMU, under Debian's stock kernel of that version. The guest has
 # default settings, cgroup v2 and no network device. It sees the host's files through an overlay,
 # so its writes are lost. The host installs and builds.
+#
+# The host must be x86-64. The kernel is unpacked into build-on; remove its directory to get a newer
+# build. The guest has 4 GiB and the variables HS_* and CK_*, and ends once all processes have
+# closed its output. Do not rebuild while a guest runs, because the guest reads the host's files.
+#
+# Without hardware KVM, the guest has one emulated core, which is over ten times slower, and runs
+# one test at a time. Its clock counts instructions, so timeouts still hold. Name the tests, because
+# the whole quick set then takes over an hour. daemon_test_explain_cpu needs a real CPU, and says
+# so.
 
 declare -A KERNELS=([linux-5.10]=bullseye [linux-6.1]=bookworm [linux-6.12]=trixie)
 

@@ -1,7 +1,19 @@
 # cmake -DSOURCE=DIR -DRELEASE=X.Y.Z -DOUTPUT=DIR -P describe.cmake
 #
 # Writes the version of the source tree to OUTPUT/version.txt and OUTPUT/version.c. A file keeps its
-# time while the version stays the same. docs/CONTRIBUTING.md lists the forms of a version.
+# time while the version stays the same.
+#
+# A build is the release if its tree equals the tree of the commit that set the version. Tags play
+# no part.
+#
+#   The release                    X.Y.Z
+#   A candidate (candidate.txt)    X.Y.Z-rc.N, which replaces X.Y.Z in the rows below. The Debian
+#                                  package has X.Y.Z~rc.N.
+#   Three commits later            X.Y.Z+3.g0a1b2c3d
+#   With uncommitted changes       X.Y.Z+3.g0a1b2c3d.dirty
+#   Shallow clone or git archive   X.Y.Z for the release commit, and otherwise X.Y.Z+g0a1b2c3d.
+#                                  Changes to an archive are not detected.
+#   Any other copy without Git     X.Y.Z+unknown
 
 function(git result)
   execute_process(COMMAND git --no-optional-locks -C ${SOURCE} ${ARGN} RESULT_VARIABLE status

@@ -2,6 +2,13 @@
  *
  * The file is a cache: without it, the next process fetches the list as after a crash. A thread
  * does each write, so that a hanging disk delays neither the start nor the stop for long.
+ *
+ * A checkpoint is valid for one start, in the same boot, within the grace, and for the same node ID
+ * and fleet name. A failed start leaves the file for the next attempt. No checkpoint is left if the
+ * disk is full or hangs for 1 s, or while the fleet has slots or members of a full mesh.
+ *
+ * The file has at most 64 MiB, and writing it briefly takes twice its size in memory. The log
+ * counts the definitions beyond that limit, and the next process fetches them.
  */
 #include "daemon_int.h"
 

@@ -7,6 +7,30 @@
  * Each plug-in gets such a share as the deadline of its waits (plugins.c).
  * A step that waits for a thread needs no limit of its own: at the deadline, the thread 'stop' logs
  * the late step, closes the ports and ends the process.
+ *
+ * The steps must end 0.5 s before the time that users are promised. The exit code is 3 if a thread
+ * hangs or state is unsaved. A thread that the kernel holds on a frozen disk delays the exit
+ * itself, but no port stays open. The lock on nodes.conf lasts until that exit, so no successor
+ * races with a late write.
+ *
+ * The steps, with the limits that they have besides the deadline:
+ * 1. The announcement dismisses the clients. A fleet member drains its broadcasts (2 s), and
+ *    announces its leave or restart (two node timeouts, or 10 s).
+ * 2. Discovery closes its ports, and saves registrations and results (2 s). An agent ends its lease
+ *    (2.3 s). The lease ignores the plug-in's deadline, because only a fleet's stop can be short.
+ * 3. The owner drains broadcasts, submits the last save, answers all requests, and orders the
+ *    reactors to flush (2 s each for peers and for reactors). With inline-reactor, the owner's
+ *    thread signals the owner's end, and then flushes.
+ * 4. A planned restart saves its checkpoint (1 s for each write).
+ * 5. The stop waits for the guard and the monitor (2 s), and for nodes.conf (2.5 s in a fleet). The
+ *    state is thus saved before the main thread waits for any backlog.
+ * 6. The events and their script end.
+ * 7. The stop waits for the reactors, which have been flushing since step 3 (8 s).
+ * 8. Ports and files are released, and the log is written (5 s).
+ *
+ * tests/daemon/test_stop_deadline.py relates the deadline to the unit, the chart and the grace.
+ * tests/discovery/test_host_faults.py stops a member beside a silent peer, slow clients and hung
+ * saves.
  */
 #include "daemon_int.h"
 

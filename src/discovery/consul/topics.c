@@ -1,4 +1,17 @@
 /* topics.c - renders the reply to each distinct query once per change, and gives it an index.
+ *
+ * All clients of a query share its reply. Beyond 64 MiB, the replies that no request waits for are
+ * dropped.
+ *
+ * A query's basis is a digest of everything that its reply could depend on. When the basis changes,
+ * the reply is written again. The waiting requests wake only if the hash of that reply has changed
+ * too. Lists of more than 1,024 entries go to a second thread (renders.c). Each thread pauses this
+ * work when it has used a quarter of the elapsed time (hs_render_resume_us()).
+ *
+ * A reply is written straight into its buffer, and costs about as much as it returns, because the
+ * catalog saves the scan of all instances. health/state/warning and critical skip the members whose
+ * checks all pass. A read by tag uses each instance's Bloom filter, and the digest for that service
+ * and tag. tag_lists.c explains catalog/services.
  */
 #include "consul_int.h"
 

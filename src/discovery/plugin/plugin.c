@@ -1,4 +1,8 @@
-/* plugin.c - discovery as a plug-in: its hooks, and the threads that answer clients. */
+/* plugin.c - discovery as a plug-in: its hooks, and the threads that answer clients.
+ *
+ * A stop gives a quarter of the plug-in's time to Consul's clients, an eighth of the rest to DNS
+ * clients, and the remainder to the files.
+ */
 #include "discovery_int.h"
 
 #include "hearsay/deadline.h"

@@ -5,6 +5,15 @@
  *   observer (one per server) --facts--> lease thread --exemptions--> keeper --> nftables
  *   exit watcher              --facts-->      |--> peers, fence commands
  *   observer --masters--> route checker --reached--> the witness's replies
+ *
+ * Without the file of the last lease's terms, an agent cannot restore the fence after a reboot.
+ *
+ * What happens at the limits, besides those of address.h and replies.h:
+ * - An agent refuses more than 16 servers.
+ * - Each server has exemptions for 16 replicas and 16 guards. Further connections are fenced.
+ * - Requests beyond 64 unanswered requests per peer are dropped and counted.
+ * - A server may count as invisible if over 256 processes share its PID.
+ * - If saving the terms takes over 2 s, the master gets no lease for 10 s.
  */
 #ifndef HEARSAY_AGENT_INT_H
 #define HEARSAY_AGENT_INT_H

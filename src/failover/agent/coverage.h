@@ -2,7 +2,9 @@
  *
  * The rules see only sockets in the agent's network namespace. Behind a proxy or address
  * translation, replicas and clients share a source address. The agent therefore needs proof of
- * where the server's sockets are, and exempts each replica by its connection.
+ * where the server's sockets are, and exempts each replica by its connection. The proof is the
+ * server's process in the agent's namespace, or a socket that matches the agent's or a replica's
+ * connection.
  */
 #ifndef HEARSAY_AGENT_COVERAGE_H
 #define HEARSAY_AGENT_COVERAGE_H

@@ -1,4 +1,8 @@
-/* drain.h - decides when the replicas have received what an exiting master had sent. Pure. */
+/* drain.h - decides when the replicas have received what an exiting master had sent. Pure.
+ *
+ * A promotion discards data in transit. The agent therefore reports `exiting` first, and `exited`
+ * once the send queues to the replicas are empty.
+ */
 #ifndef HEARSAY_AGENT_DRAIN_H
 #define HEARSAY_AGENT_DRAIN_H
 

@@ -2,6 +2,11 @@
  * exemptions.
  *
  * A transaction waits for those of other programs, which can take seconds on a Kubernetes node.
+ *
+ * The thread reads the nftables generation every second, and checks a hash of the table after any
+ * change. On a mismatch, the agent ends its leases, emits +agent-rules-lost and reinstalls the
+ * table. While a lease is expired or ending, the agent adds the pin (fence.h). A stopping agent
+ * leaves its table if it cannot end its leases within 2 s.
  */
 #include "agent_int.h"
 

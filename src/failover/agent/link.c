@@ -4,6 +4,8 @@
  * lease. A connection that the peer's kernel does not acknowledge is therefore replaced early, and
  * the attempts to connect follow each other closely at first. A slow peer's kernel still
  * acknowledges, so its connection stays.
+ *
+ * The agent does not hurry address resolution, because that would discard other programs' packets.
  */
 #include "link.h"
 

@@ -3,6 +3,9 @@
  * Gossip does not say who is a guard, so the agent asks. A member is a guard if it answers a
  * report. The candidates are the addresses in `join`, the guards that a reply names, and then all
  * other members in turn. That scan is slow, because a thousand agents may be doing it.
+ *
+ * Guards forget an agent after about four node timeouts of silence. That agent rejoins within
+ * cluster-blacklist-ttl.
  */
 #include "guard_source.h"
 #include "link.h"

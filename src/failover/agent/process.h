@@ -1,6 +1,9 @@
 /* process.h - finds a server's process in /proc, and sees its exit begin.
  *
  * Nothing here needs a capability, the server's user or ptrace access, which the sandbox denies.
+ *
+ * A server reports only the PID of its own namespace, so the agent recognizes the process by its
+ * CPU time.
  */
 #ifndef HEARSAY_AGENT_PROCESS_H
 #define HEARSAY_AGENT_PROCESS_H

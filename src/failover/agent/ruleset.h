@@ -2,7 +2,17 @@
  *
  * A port is closed while it is in the set `enforced` and not in the set `open`. The elements of
  * both sets have timeouts. The agent refreshes them with commands: datagrams to itself, which the
- * table's own rules execute and then drop. See docs/internals/lease.md.
+ * table's own rules execute and then drop. docs/internals/lease.md lists the traffic that passes a
+ * closed port.
+ *
+ * Commands replace netlink transactions because those wait for other programs. A command is a UDP
+ * datagram with a random secret, and takes effect inside send(). The port closes at most one lease
+ * after the request, however late the grant is applied, and up to 20 % early.
+ *
+ * No reply leaves a closed port, but TCP keeps the reply and delivers it after a renewal. If the
+ * server becomes a replica, the agent resets connections with undelivered data before it opens the
+ * port. On kernels that lack SOCK_DESTROY or forbid packet changes, a client notices the reset only
+ * when it sends.
  *
  * Errors: 0 or a negative errno.
  */

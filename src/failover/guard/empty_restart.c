@@ -10,6 +10,17 @@
  *
  * A master that was promoted a moment ago may have no such replica yet. Its predecessor counts
  * instead, if the new process has fallen back to before that promotion.
+ *
+ * Guards compare the data when the master has loaded it. A new process may have lost the delay of
+ * its full syncs, as after CONFIG SET without CONFIG REWRITE. The rescue then races with the
+ * replica's next connection attempt, and can lose. If the old process had unsaved writes and no
+ * AOF, guards therefore stop waiting once the snapshot must have fewer keys than the replica. They
+ * count one key for every 5 unread bytes, so a backup with more keys is kept. That limit gains time
+ * only if the snapshot lacks many keys. A loading server reports no offset, so a backup with fewer
+ * keys then counts as an old snapshot, unless it must also have fewer keys than the last save.
+ *
+ * Expiry advances the master's offset, so guards take the snapshot's position from
+ * second_repl_offset. guard_io/info.c tells expired keys from a client's writes.
  */
 #include "guard_int.h"
 

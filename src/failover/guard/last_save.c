@@ -4,6 +4,9 @@
  * restored. Servers report when they saved, but not at which offset, so the guard keeps lower
  * bounds. A bound that is too low undoes a restore, which the operator can repeat. A bound that is
  * too high would cancel a rescue, so every doubt lowers the bound.
+ *
+ * The bounds cover the offset and the keys, and come from the reports around the save. A save at
+ * shutdown comes after the last report, so guards never see it.
  */
 #include "guard_int.h"
 

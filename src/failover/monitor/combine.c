@@ -2,6 +2,10 @@
  *
  * Only slot ownership has a version in the protocol, the config epoch (owners.c). Everything else
  * is decided by majority, and a tie keeps the previous result, so one server changes nothing.
+ *
+ * A server that flags half of the masters as failing votes only if all polled servers do. nodes.c
+ * and owners.c have the rules for roles and slots. Open slots come only from the polled servers, so
+ * their list may be incomplete.
  */
 #include "ballot.h"
 

@@ -7,6 +7,11 @@
  *
  * A cluster is identified by its node IDs, never by its addresses. While any member answers, no
  * other cluster is adopted, whatever the seeds say.
+ *
+ * After 3 s without an answer, the monitor raises +monitor-lost and keeps its snapshot. If the
+ * seeds then agree on a new cluster at mostly the same addresses, the monitor follows that cluster
+ * (+monitor-recreated). Numeric addresses can be reassigned, so a cluster at other addresses needs
+ * more evidence.
  */
 #include "monitor_int.h"
 

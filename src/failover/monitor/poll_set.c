@@ -3,6 +3,10 @@
  * A few random shard members have a seat on the panel, and are polled in turn. Seats rotate, so in
  * a large cluster no server carries the cost for long. When one view changes, the others are polled
  * at once, within a budget that is counted in lines because that is what a poll costs.
+ *
+ * The panel has seven seats. Seeds vote only while fewer than three of those servers answer. A
+ * server whose poll takes 2 s is skipped for 2 s. The budget allows a burst of 40 polls, and then
+ * 4,000 lines per second.
  */
 #include "monitor_int.h"
 

@@ -1,6 +1,15 @@
 /* server_conn.c - the conversation with one server: connect, log in, poll, time out.
  *
  * Requests are pipelined, and CLUSTER NODES always comes last, so its reply ends a poll.
+ *
+ * With a certificate, the monitor tries TLS first. It never falls back to plain text once TLS has
+ * worked, or with both tls-cluster and a password. Redis before 7.2 without tls-cluster lists only
+ * plain ports, which the monitor uses only without a password.
+ *
+ * Before it sends the password in plain text to an address that no server vouches for, the monitor
+ * checks the node ID on the bus port. That check prevents accidents, not attacks.
+ *
+ * A reply is refused above cluster-nodes-max nodes, or above 2 MiB plus 1 KiB per allowed node.
  */
 #include "monitor_int.h"
 

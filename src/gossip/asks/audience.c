@@ -1,8 +1,9 @@
 /* audience.c - the members that are up when an ask starts, and the names of the failed members.
  *
  * The list only grows: a member that changes or goes retires its listener, and may get a new one.
- * All open asks can thus share the list during churn. The list has copies of the names, because a
- * member may be removed before an ask ends.
+ * All open asks can thus share the list during churn, and in a fleet a new ask visits only the
+ * changed members. The list has copies of the names, because a member may be removed before an ask
+ * ends.
  */
 #include "asks_int.h"
 

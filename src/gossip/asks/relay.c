@@ -2,6 +2,10 @@
  *
  * In each round, a member reports to the peer from which it heard of that round first, so reports
  * form no cycle. Waiting only saves frames: an item that comes late is sent on its own.
+ *
+ * A member holds an item only briefly, so a silent child does not delay the other members for long.
+ * Reports queue like runs, and are dropped if a link is behind. A relay forwards at most 4 MiB of
+ * values per round, and cuts further values (values.c).
  */
 #include "asks_int.h"
 

@@ -3,6 +3,10 @@
  * A reminder only helps if an item was lost. A frozen member or a silent subscriber looks the same,
  * and delays every open ask. All asks therefore share one backoff for each member, and one ask's
  * reminder is the probe for the others. The others get their reminders once a probe reveals a loss.
+ *
+ * The price: while many asks await a silent subscriber, the probes can miss a single lost reply of
+ * the same member, which is then listed in `unanswered`. The asker sends no reminder for its own
+ * subscribers.
  */
 #include "asks_int.h"
 

@@ -1,7 +1,8 @@
 /* table.c - the asks that a member remembers.
  *
  * A member keeps another member's ask until its timeout, because a reminder may come. A full table
- * drops the oldest such ask that this member has finished, or else the oldest.
+ * drops the oldest such ask that this member has finished, or else the oldest. Until the timeout of
+ * a dropped ask, the member reports no `skipped`, because it may have delivered the message.
  */
 #include "asks_int.h"
 

@@ -1,4 +1,8 @@
-/* tally.c - the asker counts the items of each member once. */
+/* tally.c - the asker counts the items of each member once.
+ *
+ * The asker takes an item only from the process that it knew at the start. A member's replies count
+ * only up to its number of subscribers.
+ */
 #include "asks_int.h"
 
 enum { REVIEW_MS = 50 }; /* between two searches for failed members; most asks end earlier */

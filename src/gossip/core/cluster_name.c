@@ -2,6 +2,9 @@
  *
  * Every connection starts with a PING or a MEET, and each such header carries the cluster's name.
  * A named node reads nothing else on a link, and sends no gossip, until a header has passed.
+ *
+ * The header has a hash of the name. The hash has 31 bits, so two names collide with a chance of 1
+ * in 2 billion.
  */
 #include "core_int.h"
 

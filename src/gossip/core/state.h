@@ -1,4 +1,8 @@
-/* state.h - struct hs_core, its limits and inline accessors. memory.c lays out its memory. */
+/* state.h - struct hs_core, its limits and inline accessors. memory.c lays out its memory.
+ *
+ * At cluster-nodes-max, a new node is not added, and a line is logged. Connection attempts, PINGs
+ * and FAIL messages are limited per 10 ms, and the rest is postponed.
+ */
 #ifndef HEARSAY_CORE_STATE_H
 #define HEARSAY_CORE_STATE_H
 

@@ -6,6 +6,9 @@
  *
  * Publishers pause at OWNER_BACKLOG_BYTES, and runs are refused from half of HS_DELIVERIES_BYTES.
  * The other half is for messages that cannot be fetched again: SPUBLISH, and PUBLISH from Redis.
+ *
+ * An idle reactor that delivers a message alone also replies to its PUBLISH, which saves two of
+ * five wake-ups.
  */
 #include "owner_int.h"
 

@@ -2,6 +2,10 @@
  *
  * Only the owner's thread uses struct hs_owner, except for `order`, `wake` and the atomic fields.
  *
+ * With 64 MiB of send buffers in use, the owner stops reading all `in` rings. PUBLISH already waits
+ * when pub/sub fills half of the send buffers, or when most links have a backlog. If the send
+ * buffers are the cause, links with a backlog of 0.5 s drop and count their queued messages.
+ *
  * Length: one thread's state, which all files of the module share.
  */
 #ifndef HEARSAY_OWNER_INT_H

@@ -5,6 +5,10 @@
  * In a large cluster, every change would make all members rewrite a large file simultaneously. A
  * deferrable save therefore waits for a quiet period, and a vote writes only the epochs. The period
  * grows with the size of the last saved file, so a node that has just joined saves at once.
+ *
+ * Up to 64 nodes, every save replaces nodes.conf. Above that size, only news about other nodes is
+ * deferrable. A command, or a change of this node's role, epoch or slots, is saved at once. So are
+ * the slots and the epoch of this node's master, because a promotion after a crash inherits them.
  */
 #include "owner_int.h"
 

@@ -8,9 +8,10 @@
  * A fleet's snapshot costs only what has changed. A large fleet publishes once per batch of news,
  * and waits briefly for readers instead of filling a third snapshot, which would cost O(nodes).
  *
- * In a large cluster, most members have no reader except the event journal, and publish on demand:
- * a client requests a snapshot if the current one is outdated by the rules above. Unrequested
- * snapshots are so rare that their cost per second does not grow with the cluster.
+ * Above 64 nodes, most members have no reader except the event journal, and publish on demand: a
+ * client requests a snapshot if the current one is outdated by the rules above. Unrequested
+ * snapshots are so rare that their cost per second does not grow with the cluster. While a reader
+ * needs every change, as a subscriber or a guard does, the owner publishes continuously.
  */
 #include "owner_int.h"
 

@@ -1,4 +1,20 @@
-/* constants.h - the limits and intervals that several files of the reactor use. */
+/* constants.h - the limits and intervals that several files of the reactor use.
+ *
+ * Heartbeats go first in every iteration. Deliveries then get 0.5 ms, and their sends 0.4 ms.
+ * Events, replies, closes and changes of subscriptions get about 1 ms each. A single command is not
+ * interrupted.
+ *
+ * What happens at each limit:
+ * - Connections, in total and per address: the new connection is closed. A quarter of the bus
+ *   connections is reserved for outbound links.
+ * - Receive buffers and frame memory: reading stops until the owner returns memory. If unfinished
+ *   frames block each other for a second, the link with the oldest frame is closed.
+ * - Control messages queued on a link, and cluster-link-sendbuf-limit: the link is closed.
+ * - Pub/sub queued on one link: further messages are dropped and counted, and the broadcast trees
+ *   repair the gap.
+ * - One client's time slice: the client goes to the back of the queue.
+ * - 64 MiB of outdated topology replies per reactor: the readers of the oldest reply are closed.
+ */
 #ifndef REACTOR_CONSTANTS_H
 #define REACTOR_CONSTANTS_H
 

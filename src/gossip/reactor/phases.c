@@ -2,6 +2,16 @@
  *
  * Any thread can order a later phase. The reactor enters that phase, and each phase before it, at
  * one point of its loop.
+ *
+ * A phase begins when:
+ *
+ *   HOLDING      The process has inherited its sockets, and cannot answer yet.
+ *   RUNNING      The node can answer, or 8 s have passed.
+ *   DISMISSING   The stop has begun. The reactor dismisses idle clients: it drains and closes them.
+ *   FLUSHING     The owner has stopped. The reactor enlarges the sockets, so that the kernel takes
+ *                the backlogs. The flush gets three quarters of the stop's remaining time at most.
+ *   CLOSING      FLUSH_MS has passed and no client waits for the reactor, or the flush has no time
+ *                left.
  */
 #include "clients/clients.h"
 #include "dispatch.h"

@@ -7,6 +7,9 @@
  *
  * A first attempt names the member's last definitions as a base, and may get a delta. A later
  * attempt names no base.
+ *
+ * With 256 MiB of definitions stored, a reply is dropped, and
+ * hearsay_owner_definitions_refused_total counts it.
  */
 #include "topo_builder_int.h"
 

@@ -3,6 +3,8 @@
  * A summary's results fit only the definitions that the summary names. A member that changes faster
  * than its definitions arrive therefore has a backlog of summaries. The member is listed with the
  * newest summary whose definitions have arrived, so its results are late by one fetch at most.
+ *
+ * A new instance is never listed without its tags, because a tag may demand authentication.
  */
 #include "topo_builder_int.h"
 

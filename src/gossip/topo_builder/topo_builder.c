@@ -3,6 +3,9 @@
  * In a fleet, two topologies take turns. The older topology first repeats the changes that the
  * current topology has, and then takes the new changes. Each topology has its own catalog, which is
  * updated likewise.
+ *
+ * Such patches need a fleet without slots. All nodes are copied again after 8,192 changes between
+ * two topologies, or when the texts have grown by a quarter.
  */
 #include "topo_builder_int.h"
 

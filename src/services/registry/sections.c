@@ -3,7 +3,8 @@
  * A section is an instance, or an attachment. An attachment has an empty service name. It adds
  * checks or a maintenance to the configured instance with its ID. With an empty ID, it has the
  * checks of the member. Each instance announces a copy of those, so that members of every version
- * withdraw the instance when such a check fails.
+ * withdraw the instance when such a check fails. The check runs only once. A copy has the ID
+ * _member:NUMBER:INSTANCE, and the real ID in the field member-check.
  */
 #include "registry_int.h"
 

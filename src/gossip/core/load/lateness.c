@@ -2,21 +2,26 @@
  *
  * A node that waits for the CPU cannot tell a late reply from an unread reply. Each step therefore
  * measures one wait: the time since the requested tick, or since the reactors last read input. The
- * delay is the longest recent wait beyond 50 ms, and fades by a sixth per second. A fleet's
- * timeouts, the batches of updates and the trees' repairs all grow with the delay.
+ * delay is the longest recent wait beyond 50 ms, up to half of the node timeout, and fades by a
+ * sixth per second. A fleet's timeouts, the batches of updates and the trees' repairs all grow with
+ * the delay.
  *
  * The load state is the first row that applies. T is the node timeout, 3 s in the examples.
  *
- *   stalled     A wait of over T/4 (750 ms) has ended within the last T/2. The node reads its
- *               input before it suspects a peer. A stalled node is slow too.
- *   slow        The delay (84 ms) adds T/3 to a request. A fleet member tells its neighbours, and
- *               excuses verdicts against itself. If its waits recur, it dials one peer at a time.
+ *   stalled     A wait of over T/4 (750 ms), and over 500 ms, has ended within the last T/2. The
+ *               node reads its input before it suspects a peer, unless that peer is silent for T
+ *               plus four times the longest stall. A stalled node is slow too.
+ *   slow        The delay (84 ms) adds T/3 or 1.5 s to a request. A fleet member appears unhealthy
+ *               to its neighbours, and excuses verdicts against itself. If its waits recur, it
+ *               dials one encrypted link at a time.
  *   contended   Waits of 10 ms have recurred while a fleet flooded many updates. Other members on
  *               this host may be stalled, so the member gives peers more time, and floods less.
  *   normal      Otherwise.
  *
  * A node that loses packets is not slow, but unhealthy (fleet/detector/own_health.c). One number
  * cannot say both, because a slow member must stay in the answers, and a lossy member must not.
+ *
+ * A reactor that is slow but never stops is not detected, and can cause false suspicions.
  */
 #include "load/lateness.h"
 

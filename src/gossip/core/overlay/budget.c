@@ -3,6 +3,13 @@
  * Every member pays for each record, so a series of changes shares records, and fleet-change-rate
  * limits their bytes. A record always has this node's whole current state. A refutation or a leave
  * does not ask the budget, and takes the waiting changes along.
+ *
+ * The budget only delays the next record, and knows no kinds of change. A record that let
+ * withdrawals pass other changes could remove an instance while its replacement waits.
+ *
+ * A member can still lose a service up to 2 s before a throttled member gains that service. The
+ * default rate therefore exceeds the cost of one ordinary record every 0.3 s. The worst throttled
+ * loop replaces 60 KiB every 2 s. hearsay_fleet_change_age_seconds excludes the wait.
  */
 #include "overlay/overlay.h"
 

@@ -2,6 +2,13 @@
  *
  * Routers spread connections over their paths by port numbers, so a new connection usually avoids
  * one bad path. A new connection does not help against a full link, or if all paths lose packets.
+ *
+ * A connection is lossy if all of these conditions hold:
+ * - Data waits in the socket at the start and at the end of the period.
+ * - TCP has retransmitted at least four segments and 1.5 % of all segments, or 15 % with BBR.
+ * - That share is four times the share of the other links. Links with only heartbeats seldom show a
+ *   loss, so a loss on all paths can cause useless resets.
+ * - The round trip has grown by at most a quarter. A longer round trip shows a full link.
  */
 #ifndef REACTOR_FLOW_LOSS_H
 #define REACTOR_FLOW_LOSS_H

@@ -4,6 +4,15 @@
  * therefore have a low-water mark, below which the kernel wakes nobody. The runs of one period then
  * share a read, the owner's turn, and a send on each link. Clients, other links and all sends are
  * served as usual. A flood or a close passes the mark, and is read at once.
+ *
+ * No send is held back, because a pause of the sends alone would leave a wake-up for each link. A
+ * sleep of the whole reactor would delay clients. The runs that are read together leave in one TLS
+ * record and one packet per link.
+ *
+ * A frame cannot overtake the runs in its socket, so a heartbeat on a paused link stays unread too.
+ * A pause therefore ends after 5 ms at the latest. A reactor pauses at most 32 links, reads further
+ * links at once, and counts their runs in net_runs_unpaused. A paused link gets a receive window of
+ * up to 1 MiB.
  */
 #include "bus/bus.h"
 

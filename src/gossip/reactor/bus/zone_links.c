@@ -5,6 +5,15 @@
  * algorithm when the loss ends. While runs cross, the reactor also compares the links'
  * retransmissions, and resets a link on a lossy path (flow_loss.h). The core then dials again, and
  * repairs the lost runs.
+ *
+ * One TCP connection carries a stream into a zone, so its rate limits the publisher. BBR's stall is
+ * a window of four segments for at least 200 ms, up to every 10 s. A link with messages is checked
+ * once per second. It changes to BBR if TCP has lost a packet since the last check and data waits
+ * in the socket. It changes back after 3 s without a loss, so that the losses of one burst cause no
+ * later stalls. zone-link-bbr can force either choice, and with `no`, no link is reset either.
+ *
+ * A reactor compares up to 32 links every 4 s, and hearsay_net_links_lossy_total counts its resets.
+ * It resets no link that carries messages without a repair, such as those of SPUBLISH.
  */
 #include "bus/bus.h"
 

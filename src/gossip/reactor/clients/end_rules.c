@@ -2,6 +2,15 @@
  *
  * A cause moves the client to the state of its row, unless the client is already further. Three
  * exceptions depend on the facts, and next_life() has them.
+ *
+ *   OPEN ---> DRAINING ---> SHUT ---> CLOSING        conn/life.h describes the states.
+ *     |          |           |           ^
+ *     +-> BROKEN +-----------+-> DOOMED -+
+ *
+ * client_end() gathers the facts, and is the only writer of a client's state. To add a cause, add
+ * its name to enum end_cause and its row to the table, and call client_end().
+ * check_reactor_end_rules.c enumerates all decisions, and fails until it has the new cause.
+ * tests/daemon/test_client_ends.py checks on real sockets what a client receives.
  */
 #include "clients/end_rules.h"
 

@@ -7,6 +7,10 @@
  *
  * A PONG is overdue if it is unusually late and the next turn has begun. The prober then alerts all
  * voters, which ping the node immediately. Each voter decides on PFAIL from its own PING alone.
+ *
+ * Digests and the rotation apply between hearsayd nodes in a full mesh of at least
+ * cluster-digest-nodes members. If clocks differ by more than one turn, detection takes a few
+ * tenths of a second longer.
  */
 #include "cluster/calls.h"
 

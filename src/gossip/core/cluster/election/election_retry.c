@@ -3,6 +3,12 @@
  * A voter has one vote per epoch, so simultaneous candidates can all lose. Redis retries after four
  * node timeouts, when its voters are free again. hearsayd voters may vote for the same replica in a
  * later epoch, so a candidate retries with exponential backoff and jitter.
+ *
+ * Early retries apply where digests are in use, and to a switchover in every cluster. A voter gives
+ * another replica of the same shard its vote only after 5 s, or after the node timeout if that is
+ * shorter. When several masters are down, a replica that sees a request from its own shard waits
+ * equally long, to avoid a split vote. For a Redis or Valkey candidate, a voter keeps the pause
+ * that this server expects (recv_auth_request.c).
  */
 #include "cluster/calls.h"
 

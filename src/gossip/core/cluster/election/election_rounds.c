@@ -3,7 +3,11 @@
  * A voter of a full mesh accepts only ascending epochs, so simultaneous candidates defeat each
  * other. They therefore run in a round: each failed master has one time slot, in the order of IDs.
  * All candidates count the same masters, including those that are already replaced, and take the
- * time from the wall clock (docs/internals/extensions.md, rules 7 to 11).
+ * time from the wall clock.
+ *
+ * A candidate derives its epoch from its time slot, and requests votes after a fixed delay.
+ * Candidates that still collide retry after the round. A replica waits two rounds plus 250 ms for
+ * each better replica of its shard.
  */
 #include "cluster/calls.h"
 

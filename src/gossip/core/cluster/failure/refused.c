@@ -2,7 +2,13 @@
  *
  * A silent node may be busy or partitioned, but closed links followed by refused connections prove
  * that no process listens. Voters then wait only for the restart timeout instead of the node
- * timeout. FAIL still needs a majority.
+ * timeout. FAIL still needs a majority, and Redis and Valkey voters report only after the node
+ * timeout.
+ *
+ * In any cluster, a voter marks a peer PFAIL if all of these conditions hold:
+ * 1. The peer closed a connection, no link remains, and no data has arrived since.
+ * 2. Its host refused an attempt that began at least cluster-restart-timeout after the close.
+ * 3. The peer owns no slots, or has a healthy replica that may fail over.
  */
 #include "cluster/calls.h"
 

@@ -4,6 +4,12 @@
  * invites its neighbours to connect to the addresses in question: the daemon's proposal, and the
  * node's own address if no member has connected there and the host has a second choice. If only a
  * second choice can be reached, the node takes it. A host with one address has nothing to test.
+ *
+ * - A member leaves a working address only for a proven address that has been preferred for 10 s.
+ * - A member without a working address takes the preferred address within 5 s, but never loopback.
+ *   Until that address is proven, the member also offers second choices: the source of a working
+ *   link, and the oldest stable address in each of the host's 8 oldest networks.
+ * - No proof is needed either if the address is configured, or if all members share the host.
  */
 #include "fleet/fleet_calls.h"
 

@@ -5,6 +5,10 @@
  * On a shared host, one handshake can stall its member for seconds, while that member's neighbours
  * wait only milliseconds. Each false suspicion then floods the fleet twice, and each join once.
  * Those floods stall further members.
+ *
+ * A member becomes contended if it keeps waiting for the CPU during a join burst or false
+ * suspicions. For 50 ms per member, and at most ten node timeouts, connected peers then get five
+ * more beats to reply, and routine updates wait.
  */
 #include "fleet/fleet_calls.h"
 

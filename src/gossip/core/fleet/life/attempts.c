@@ -2,6 +2,8 @@
  *
  * The connection belongs to a placeholder until the peer's record arrives. It then becomes the
  * member's link, and carries the table. A failed attempt ends at once.
+ *
+ * Attempts beyond ATTEMPTS_MAX count in hearsay_core_handshakes_refused_total.
  */
 #include "fleet/fleet_calls.h"
 

@@ -1,8 +1,14 @@
 /* clones.c - handles other writers of this node's ID: predecessors, clones, and its own past.
  *
  * A record names its process with a random number. A memory snapshot copies that number, so the
- * number proves nothing if this process never wrote the record. The process then draws a new
- * number, and so becomes an ordinary rival of its copy. After a revert, no copy answers.
+ * number proves nothing if this process never wrote the record, or the stream, that has the number.
+ * The process then ends its stream and draws a new number, and so becomes an ordinary rival of its
+ * copy. After a revert, no copy answers.
+ *
+ * A node that sees a living rival with its own ID takes a new ID if it has had its address for less
+ * than two node timeouts, or if it has already outbid that rival. With a new ID, it also draws a
+ * new nonce (tls/keyring.c). A record becomes suspect if another record has the same version, or if
+ * another ID answers at its address. A living member then writes a new record.
  */
 #include "fleet/fleet_calls.h"
 

@@ -2,6 +2,10 @@
  *
  * The state outlasts service-hold-time and the reaping of the silent members, unless this member
  * has a side of its own by then.
+ *
+ * A member is cut off if it keeps silent members in service, or if at least half of its members are
+ * silent. A member without a link is also cut off if it was removed, is rejected, or has no list
+ * after 10 s.
  */
 #include "fleet/fleet_calls.h"
 

@@ -2,6 +2,11 @@
  *
  * Silence may end at any moment, and the repair buffer bridges it. A rejection lasts until an
  * operator acts. Only a whole round of the seeds decides, because the next seed may admit the node.
+ *
+ * An isolated node is rejected after a round in which a seed had other keys or another name. A
+ * closed connection, or a reply without a record, must recur in two rounds, and counts only before
+ * the first admission or after a removal. For a node without other seeds, the keys of its former
+ * members count.
  */
 #include "fleet/fleet_calls.h"
 

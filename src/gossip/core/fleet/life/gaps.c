@@ -3,6 +3,17 @@
  * The trees count a loss when they learn a later position. No such position may ever come from a
  * publisher that is lost, or across a partition. The life cycle reports those times without a
  * count.
+ *
+ * In a fleet, an incarnation's low 16 bits name its process. A stream is open until that process
+ * writes its final record. A possible loss is reported in these cases:
+ * - A publisher fails: a member with an open stream leaves the answers, as `fail` or after a
+ *   silence without a verdict. A stream that arrives after the verdict counts too.
+ * - A publisher returns. The first message of a process saves hearsayStream with the count 0, and a
+ *   clean stop replaces that mark. The next process's record says which of the two it has found. If
+ *   it has found neither, each member checks for an open stream.
+ * - This member is cut off (cut_off.c).
+ * - Two sides meet again: the first member returns that this node has reaped while it was cut off
+ *   or stalled.
  */
 #include "fleet/fleet_calls.h"
 

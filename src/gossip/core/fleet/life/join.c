@@ -2,6 +2,10 @@
  *
  * A member keeps trying the seeds that it does not list, so a split heals while a seed is
  * reachable.
+ *
+ * Some member must find a new seed before that seed founds a list. That sets the pace of the
+ * attempts, and of the look-ups of names (daemon/join/join_fleet.c). A seed that accepts the
+ * connection and then hangs delays the next seed by a node timeout, or by 7 s with a key.
  */
 #include "fleet/fleet_calls.h"
 

@@ -1,6 +1,17 @@
 /* reaper.c - removes fleet members from this node's table.
  *
  * Every node reaps by itself, without a ban. A reaped member that still runs therefore joins again.
+ *
+ * A record states its member's reap time, and a status carries the time for which the member has
+ * been down, so all nodes reap at about the same moment. Voters, replicas, and members whose record
+ * has no reap time are never reaped.
+ * - A node does not add an unknown member that is down and within two node timeouts of being
+ *   reaped. Nodes that reap later therefore cannot bring the member back, and no tombstone is
+ *   needed.
+ * - The member that has been down longest is reaped when fewer than 2 + cluster-nodes-max/64 places
+ *   are free.
+ * - A node turns its members into contacts after a stall that outlasts their reap time. It does the
+ *   same when a member that had listed it replies that it no longer does.
  */
 #include "fleet/fleet_calls.h"
 

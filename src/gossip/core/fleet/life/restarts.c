@@ -1,7 +1,42 @@
-/* restarts.c - the timers of planned restarts (docs/internals/restarts.md).
+/* restarts.c - the timers of planned restarts (docs/internals/fleet.md).
  *
  * The announcement is a final record, so it spreads and is acknowledged like a leave. Each node
  * ends the grace by itself, because the member's own record proves that its process has ended.
+ *
+ * The other members keep a restarting member in service, choose it for no link, and suspect
+ * nothing. A member that reads the announcement after a stall takes its age from the wall clocks.
+ *
+ * Catching up. A checkpoint lacks what has happened during the downtime. T is the node timeout.
+ * - The member answers when a neighbour's table has arrived, and only the differences travel.
+ *   Without such a neighbour, the member waits as long as it was down, and at most T. It then
+ *   answers from the checkpoint.
+ * - A suspect may have refuted, or a restarting member may have returned. No deadline therefore
+ *   ends before that table has arrived, or before T has passed. Healing also dials the restarting
+ *   members of the checkpoint, and a member without any link dials three of them per beat.
+ * - A verdict in that table takes effect at once, and a suspicion keeps its age. If this member was
+ *   cut off before its restart, the accused member gets time to refute.
+ * - The fleet may have reaped a member, so the downtime counts like a stall.
+ * - The new settings may not work. A member that had a link is therefore not ready until it reaches
+ *   a witness: a process that it took for running before the restart. If no witness is in service,
+ *   any link is enough. If no other member is in service, the member is ready. Once a witness has
+ *   rejected a handshake, silent witnesses count as in service. A wrong key thus stops a rollout,
+ *   also in batches of up to half of the fleet.
+ *
+ * Unheard announcements. If no peer is running or reachable, a restart looks like a crash.
+ * - A member that stops without a working link dials three kept members, and waits 1.5 beats for
+ *   them and for suspects. A member that leaves instead waits up to 10 s for a restarting peer.
+ * - A member that returns with a checkpoint excuses the members that it knows only from
+ *   checkpoints: for one grace, and at most 10 s, their refused connections do not count, and a
+ *   verdict waits for the table of a witness. A further restart does not renew that wait.
+ * - A member that has excused a refusal, and has reached no witness, offers joining members no
+ *   complete list.
+ * - A member that returns with an invalid checkpoint may miss a remembered member. It and its
+ *   neighbours then found a list only after about 10 s.
+ *
+ * The price is that a member that crashes while all its peers are down stays listed for about 11 s
+ * after their return. Ignoring refusals only while catching up would cut that time to about 4 s,
+ * but would drop a healthy member whose announcement was unheard, and that returns more than T
+ * after its peers.
  */
 #include "fleet/fleet_calls.h"
 

@@ -4,6 +4,8 @@
  *
  * A contact has the flag `fail` unless its member was alive when this node last saw it. The next
  * start tries every contact, but waits only for those without the flag.
+ *
+ * A node keeps its 32 newest contacts for 72 hours. It saves 16, at most every 20 s.
  */
 #include "fleet/fleet_calls.h"
 

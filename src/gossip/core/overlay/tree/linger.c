@@ -4,6 +4,11 @@
  * while such events come more often than once per period. The measure is a leaky bucket, whose
  * level is a time. Own messages and received runs have a bucket each, because a crash loses an own
  * message that waits, and other members' traffic must not cause that.
+ *
+ * A busy member takes in its work once per period. Its own messages wait in tree_batch.c, until the
+ * period ends or the batch is full. The runs of other members wait in their sockets
+ * (reactor/bus/read_pause.c). Each process has its own phase, because members with the same phase
+ * would make each hop wait a whole period instead of half a period on average.
  */
 #include "linger.h"
 

@@ -3,6 +3,9 @@
  * A major stream has a large share of the runs that this node gets, or a long run among the last
  * few runs. Only a few streams are therefore major at a time, however many members publish. All
  * other streams are minor (tree_sparing.c).
+ *
+ * A stream becomes major once it has had over a sixteenth of the runs for about 35 runs. A run of 4
+ * KiB or more makes its stream major for this node's next 16 runs.
  */
 #include "tree.h"
 

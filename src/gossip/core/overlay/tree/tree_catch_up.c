@@ -3,6 +3,10 @@
  * The send window would stop the publisher until those receivers had nearly caught up. Instead, the
  * publisher earns credit for a share of the bytes by which they advance. The backlog thus grows by
  * about one window at most, and then shrinks.
+ *
+ * The publisher gets one window at once, and then half of those bytes, so local subscribers keep
+ * receiving. A link carries runs in their order of arrival, so a stream without a backlog can still
+ * wait behind the backlog of other streams. So can a ticket.
  */
 #include "tree.h"
 

@@ -3,6 +3,17 @@
  * All connections between two zones may share one link. If that link is full, a second request only
  * delays the first. A node therefore crosses only after the stream has stopped entering its zone.
  * Runs show that the stream still enters. Between two runs, the entry floods its zone with notices.
+ *
+ * - The stream has stopped entering when no run has come for 500 ms, and no notice for 1 s.
+ * - A node sends a notice when it requests a stream from another zone. An entry also sends notices
+ *   while it waits behind a long frame or other streams of its parent, for up to 30 s without a
+ *   message. Such a frame visits only the streams that enter the zone at this node.
+ * - The nodes take turns by their distance from the entry.
+ * - A few nodes do not wait if they have no parent and no recent notice: the publisher's two gates,
+ *   the entry and the entry's children. A first message thus enters a zone twice. Without links
+ *   within zones, and outside a fleet, every node is a gate.
+ * - After another node's notice, an entry whose link is silent takes the message from its own zone.
+ * - tree_paths.c and tree_parent.c restrict moves to a shorter path through another zone.
  */
 #include "tree.h"
 

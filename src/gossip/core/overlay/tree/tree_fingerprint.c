@@ -2,6 +2,12 @@
  *
  * A process that was reverted to a snapshot numbers its new messages like those that it has
  * forgotten. If it has passed a peer's position before they meet, only the contents differ.
+ *
+ * A node therefore sends the publisher a fingerprint of its last 15 runs, with each announcement
+ * but a child's progress report. The fingerprint covers each run's length, and 256 bytes at both
+ * ends. After a wrong fingerprint, or a peer's position beyond its own, the publisher becomes a new
+ * process (fleet/life/clones.c) whose record makes the members report a possible loss, as after a
+ * crash.
  */
 #include "tree.h"
 

@@ -3,6 +3,10 @@
  * A peer that was cut off learns from this how many messages it has missed. Two peers usually agree
  * on the idle streams, so they first compare a digest of those. Among many publishers, some stream
  * always differs. The digest then also has parts, which cover the active streams too.
+ *
+ * A stream is idle after 5 s without a message. From 16 streams, the digest has 64 parts, and the
+ * idle and the minor streams are announced only if their part differs. A node with few streams
+ * sends no parts, and gets all active streams.
  */
 #include "tree.h"
 

@@ -1,7 +1,8 @@
 /* tree_losses.c - reports the messages that this node's subscribers will not get.
  *
- * A long partition loses messages of every publisher. Only the first reports name their publishers,
- * and the further losses share reports. A possible loss has the number 0, and counts nowhere.
+ * A long partition loses messages of every publisher. Only 64 reports per minute name their
+ * publishers. Further losses share one report per second, and a report also precedes the next
+ * message of such a stream. A possible loss has the number 0, and counts nowhere.
  */
 #include "tree.h"
 

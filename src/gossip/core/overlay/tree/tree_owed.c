@@ -1,7 +1,15 @@
 /* tree_owed.c - which announcements are pending, and when their frames are due.
  *
  * A frame carries all pending announcements of its peer, so the earliest deadline counts. A frame
- * visits only the streams in its peer's queue. The timer visits only the listed streams.
+ * visits only the streams in its peer's queue. The timer visits only the listed streams: major
+ * streams, and streams with unfinished work. A new link, a lost link and a lost supply
+ * (tree_supply.c) each visit all streams.
+ *
+ * A new message is announced at once to neighbours without a parent, soon to those that have this
+ * node as their standby, and later to the others. In a full mesh, every neighbour gets each
+ * position within 400 ms. A fleet member sends positions to another zone only to parents, children,
+ * the publisher's gates, and the nodes of which it is the standby. Minor streams cross less
+ * (tree_sparing.c).
  */
 #include "tree.h"
 

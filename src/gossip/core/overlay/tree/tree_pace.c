@@ -2,6 +2,19 @@
  *
  * Each node reports the lowest positions of its subtree to its parent. The publisher marks one
  * batch per quarter of its send window as a checkpoint. Passing a checkpoint triggers a report.
+ *
+ * A neighbour without a parent also counts, but only at a position that it has stated. After a new
+ * link, or while announcements to that neighbour are spared, its position is a guess, which holds
+ * no publisher back (tree_sparing.c). Only a ticket awaits a new link's position, because a turn
+ * must be exclusive. An idle publisher asks each new peer for its position.
+ *
+ * A report has the four lowest positions. Before the publisher leaves a slow node behind, a node in
+ * another zone gets more time, because its reports may wait behind its own runs. So does a node
+ * that advances in other streams. Either gets at most 30 s.
+ *
+ * Above 512 members, the windows add up to more than 8 MiB. A publisher then also counts the runs
+ * of all other publishers, with 512 bytes of overhead each. It requests a report after each 8 MiB
+ * of those runs, and PUBLISH waits if that report is still missing 8 MiB later.
  */
 #include "tree.h"
 

@@ -2,6 +2,20 @@
  *
  * A node asks only a peer that is ahead, or that has the same messages on a shorter path. Neither
  * is usually true of its descendants, so parents form no lasting cycle.
+ *
+ * A stream's first message builds its tree. From 16 streams, a minor stream's tree takes fewer
+ * frames:
+ * - The node announces its new parent together with its offers. An ask or a checkpoint sends the
+ *   remaining announcements at once.
+ * - A gate sends a notice only if the requested run is 100 ms late. A repair always has a notice.
+ * - The zone keeps its first entry, unless another entry saves a crossing. The path can be a few
+ *   hops longer than a major stream's path.
+ *
+ * An offer, a request and a run are the least that a first message needs. A run cannot replace the
+ * offer: it has neither the stream's age nor the sender's path, and relays forward it unchanged. A
+ * restarted member needs the age to avoid a second delivery, and a node drops the run of an unknown
+ * stream. Nor can one member publish for its whole zone: a change of that member needs a number per
+ * origin, which 1.10.0 cannot check.
  */
 #include "tree.h"
 

@@ -2,6 +2,16 @@
  *
  * A node is supplied while it has the links on which gates and zone rings rely. Each tree frame
  * says so. A node that may be cut off withdraws that claim, and gets all announcements again.
+ *
+ * A node is not supplied in these cases:
+ * - Its zone has fewer than eight members, or the node has no link to its successor in the zone.
+ * - For three heartbeats, the node has had no link to an adjacent member on the first ring or in
+ *   its zone. A path is then broken.
+ * - Two members of its zone are suspected, and a link within the zone is silent or has just closed.
+ *   The zone may then be split.
+ *
+ * The neighbours of a node that is no longer supplied announce their streams of the last minute to
+ * that node.
  */
 #include "tree.h"
 
