@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Three containers with systemd follow the guides to the first hosts and to upgrades. Needs root.
+"""Three containers with systemd follow the guides that need systemd. Needs root.
 
-HS_DEBIAN is a Debian with systemd and the package's dependencies, and stays unchanged. HS_PACKAGE
-is this tree's package, and HS_OLD_PACKAGE the previous release's package.
+HS_DEBIAN is a Debian with systemd, systemd-resolved, Python and the package's dependencies, and
+stays unchanged. HS_PACKAGE is this tree's package, and HS_OLD_PACKAGE the previous release's.
 """
 import os
 import pathlib
@@ -16,6 +16,7 @@ ADDRESSES = "10.0.0.1", "10.0.0.2", "10.0.0.3"
 BOOT_S, COMMANDS_S = 120, 120
 CGROUPS = "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"
 ANSWER = "dig @127.0.0.1 -p 8600 +short web.service.hearsay"
+NODE_TIMEOUT = "hearsayctl -p 7380 config get cluster-node-timeout"
 RUNNING_VERSION = "/proc/$(systemctl show -P MainPID hearsayd@fleet)/exe --version"
 
 
@@ -83,14 +84,25 @@ class Hosts(lib.Case):
         return hosts
 
     def form_the_fleet(self, hosts):
-        keygen, start = blocks_of(section(guide("first-hosts"), "Steps"))
+        keygen, web, start = blocks_of(section(guide("first-hosts"), "Steps"))
         hosts[0].follow(keygen)
         for host in hosts[1:]:
             shutil.copy(hosts[0].home / "fleet.key", host.home)
         for host in hosts:
+            host.follow(web)
             host.follow(start)
-        self.wait(lambda: all(host.answer() == ADDRESSES for host in hosts))
+        self.wait(lambda: all(host.answer() == ADDRESSES for host in hosts), BOOT_S)
         hosts[2].follow(block("first-hosts", "Check"))
+
+    def resolve_with_systemd(self, host):
+        output = host.run(block("discovery", "systemd-resolved").commands)
+        self.assertEqual([address for address in ADDRESSES if address not in output], [], output)
+
+    def change_a_setting(self, hosts):
+        edit, _ = blocks_of(section(guide("fleets"), "Changing a setting"))
+        for host in hosts:
+            host.follow(edit)
+            self.wait(lambda h=host: h.run(NODE_TIMEOUT).split()[1] == "5000")
 
     def change_the_release(self, hosts, title, package):
         version = subprocess.check_output(["dpkg-deb", "-f", package, "Version"], text=True)
@@ -107,10 +119,12 @@ class Hosts(lib.Case):
     def test_three_hosts_form_a_fleet_roll_back_upgrade_and_leave(self):
         hosts = self.boot()
         self.form_the_fleet(hosts)
+        self.resolve_with_systemd(hosts[0])
         for host in hosts:
             host.offer(os.environ["HS_OLD_PACKAGE"], "old")
         self.change_the_release(hosts, "Roll back", os.environ["HS_OLD_PACKAGE"])
         self.change_the_release(hosts, "Steps", os.environ["HS_PACKAGE"])
+        self.change_a_setting(hosts)
         hosts[2].follow(block("first-hosts", "Undo"))
         hosts[0].follow(Block(
             "until hearsayctl -p 7380 members --state left | grep 10.0.0.3; do sleep 0.2; done\n"

@@ -52,6 +52,15 @@ def guide(name):
     return (lib.ROOT / f"docs/guides/{name}.md").read_text()
 
 
+def configuration(text):
+    return re.search(r"^```conf\n(.*?)^```", text, re.M | re.S)[1]
+
+
+def shell(commands):
+    """A block of a page, for commands that a test adds."""
+    return f"```sh\n{commands}\n```\n"
+
+
 def shape(line):
     """A line without the parts that differ between runs. A time's unit depends on its value."""
     text = " ".join(re.sub(r"\b[0-9a-f]{8,40}\b|\d+(?:[.,]\d+)*", "#", line).split())

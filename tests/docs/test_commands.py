@@ -2,12 +2,25 @@
 # test: group=alone jobs=rest
 """The commands of the README, the tutorial and several guides work as printed."""
 import re
+import shlex
 
 import lib
 from lib import ROOT
-from pages import ON_PATH, Block, PageCase, blocks_of, guide, is_shown_in, section
+from pages import (
+    ON_PATH,
+    Block,
+    PageCase,
+    blocks_of,
+    configuration,
+    guide,
+    is_shown_in,
+    section,
+    shell,
+)
 
 SMALLER_FLOOD = "--peers 1000 --duration 2s", "--peers 100 --warmup 100ms --duration 300ms"
+SMALLER_REMOTE_LOAD = ("5000 --churn 25 --queries 200 --warmup 2s --duration 5s",
+                       "20 --churn 5 --queries 20 --warmup 200ms --duration 1s")
 # What the README's text promises: three instances, a dashboard and a log.
 FLEET_WORKS = """
 until [ "$(dig @127.0.0.1 -p 8600 +short web.service.hearsay | sort | xargs)" = \\
@@ -35,10 +48,10 @@ kill $(jobs -p)
 # Blocks that are not run, by their first words, with the reason.
 NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
-    "hearsayctl -p 7380 events +node": "it never ends; tests/ctl/test_handlers.py runs handlers",
+    "echo 'cluster-node-timeout 5000'": "it needs systemd; on_hosts.py runs it",
 }
 
-# The guide to large clusters, at a size that one machine runs in seconds.
+# The guide to sizing, at a size that one machine runs in seconds.
 SMALLER = {
     "prod.conf 200": "prod.conf 12",
     "fleet-tolerate-failed 1%": "fleet-tolerate-failed 10%",
@@ -54,13 +67,26 @@ export HEARSAY_ADDR=127.0.0.1:7001
 """
 
 
-def large_clusters(*titles):
-    """The flags of the guide's first step, and these sections of it or of Sizing, made small."""
-    text = guide("large-clusters") + guide("sizing")
+def on_the_tutorials_fleet(text):
+    start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
+    return start + text + shell("kill $(cat [123]/pid [12]/web)")
+
+
+def on_one_member(lines, text):
+    """The page's commands run beside a member with the port 7380 and these directives."""
+    return ON_PATH + shell(
+        f"cat > fleet.conf <<EOF\n{lines}EOF\n"
+        "hearsayd fleet.conf --fleet prod --port 7380 --bind 127.0.0.1 --pidfile pid"
+        " --daemonize yes") + text + shell("kill $(cat pid) $(jobs -p)")
+
+
+def sizing(*titles):
+    """The flags of the guide to sizing, and these sections, made small."""
+    text = guide("sizing")
     for large, small in SMALLER.items():
         assert large in text, large
         text = text.replace(large, small)
-    sections = (section(text, title) for title in ("1. Choose the flags", *titles))
+    sections = (section(text, title) for title in ("Choose the flags", *titles))
     return ON_PATH + "".join(sections)
 
 
@@ -96,16 +122,48 @@ class Pages(PageCase):
         guide = (ROOT / "docs/guides/failover-guards.md").read_text()
         self.check(section(guide, "Try it on one machine"))
 
-    def test_the_fleet_guide_rotates_the_key_of_the_tutorials_fleet(self):
-        start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
-        stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
-        output = self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
+    def test_the_fleet_guide_changes_settings_and_tags_and_removes_a_dead_host(self):
+        titles = "Changing a setting", "Running a script .*?", "Tags", "Removing a dead host"
+        text = "".join(section(guide("fleets"), title) for title in titles)
+        self.check(on_the_tutorials_fleet(text + shell(
+            "until grep -x '+fail host-3' changes; do sleep 0.1; done; kill $handler")))
+
+    def test_the_fleet_guide_rotates_the_key_and_excludes_a_host(self):
+        output = self.check(on_the_tutorials_fleet(section(guide("fleets"), "Keys")))
         self.assertRegex(output, r"3 of 3 +3 of 3")
 
-    def test_the_security_guide_excludes_a_host_of_the_tutorials_fleet(self):
-        start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
-        stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
-        self.check(start + (ROOT / "docs/guides/security.md").read_text() + stop)
+    def test_the_security_guide_encrypts_a_client_port_beside_the_key(self):
+        self.check(on_the_tutorials_fleet(section(guide("security"), "Encrypt the client port")))
+
+    def test_an_applications_user_has_only_its_channel_and_the_events(self):
+        text = section(guide("security"), "Give an application a user")
+        output = self.check(on_one_member(configuration(text), text + shell(
+            "app() { REDISCLI_AUTH=APP_PASSWORD timeout 1 redis-cli -p 7380 --user app $1 || :; }\n"
+            "app 'subscribe news __hearsay__:+missed'; app 'publish other x'; app shutdown\n"
+            "redis-cli -p 7380 shutdown")))
+        self.assertRegex(output, r"\+missed\n2\nNOPERM.*other.*\s+NOPERM.*shutdown.*\s+NOAUTH")
+
+    def test_the_discovery_guide_lists_an_instance_and_takes_it_out(self):
+        lines = configuration(guide("discovery")) + "consul-port 8500\nconsul-register yes\n"
+        passing = "until hearsayctl -p 7380 services web | grep passing; do sleep 0.1; done"
+        titles = "Other programs", "Take one instance out for maintenance"
+        self.check(on_one_member(lines, (
+            shell(f"touch health; python3 -m http.server 8080 &>/dev/null &\n{passing}")
+            + "".join(section(guide("discovery"), title) for title in titles) + shell(passing))))
+
+    def test_a_second_machine_loads_a_member(self):
+        text = section(guide("benchmarking"), "From a second machine")
+        large, small = SMALLER_REMOTE_LOAD
+        tool = blocks_of(text)[1].commands
+        self.assertIn(large, tool)
+        stop = re.search("Stop the target with `(.*?)`", text)[1]
+        with lib.network.Switch() as switch:
+            second = shlex.join([*switch.host("10.0.0.2").inside, "bash", "-ec"])
+            switch.attach("10.0.0.1")
+            text = text.replace(tool, f"{second} {shlex.quote(tool.replace(large, small))}\n")
+            outputs = self.run_blocks(blocks_of(
+                ON_PATH + shell("hearsayctl keygen > test.key") + text + shell(stop)))
+        self.assertRegex(outputs[-2], r"(?s)change to DNS +p50 .*\nwrong replies +0\n")
 
     def test_the_monitoring_guide_checks_a_member(self):
         start = ("```sh\nhearsayd --fleet prod --bind 127.0.0.1 --metrics-port 9379 --pidfile pid"
@@ -114,12 +172,10 @@ class Pages(PageCase):
         self.check(ON_PATH + start + guide("monitoring") + "```sh\nkill $(cat pid)\n```\n")
 
     def test_the_broadcast_guide_asks_the_tutorials_fleet(self):
-        start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
-        stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
-        self.check(start + (ROOT / "docs/guides/broadcast.md").read_text() + stop)
+        self.check(on_the_tutorials_fleet(guide("broadcast")))
 
     def test_the_guides_show_what_explain_prints(self):
-        blocks = blocks_of(large_clusters("Your own load") + thousands_with_slots())[:-1]
+        blocks = blocks_of(sizing("Your own load") + thousands_with_slots())[:-1]
         for block, output in zip(blocks, self.run_blocks(blocks)):
             for line in block.shown:
                 if "% of a core" in line:  # calibrated on this host
@@ -129,7 +185,7 @@ class Pages(PageCase):
             self.assertNotIn("Warning:", output)
 
     def test_the_sizing_table_is_what_explain_prints(self):
-        *flags, explain = blocks_of(large_clusters("Your own load"))
+        *flags, explain = blocks_of(sizing("Your own load"))
         rows = re.findall(r"^\| ([\d,]+) \| (.*MiB) \|$", guide("sizing"), re.M)
         self.assertEqual([nodes for nodes, _ in rows], ["100", "1,000", "3,000", "5,000"])
         commands = [explain.commands.replace("--nodes 5000", f"--nodes {n.replace(',', '')}{more}")
@@ -142,12 +198,12 @@ class Pages(PageCase):
             self.assertEqual(cells.split(" | "), figures)
 
     def test_sizing_finds_the_limits_of_a_member(self):
-        self.check(large_clusters("Check") + "```text\n"
+        self.check(sizing("Check") + "```text\n"
                    "highest rate ... changes/s within 250 ms, ...\n"
                    "highest rate ... messages/s within 250 ms, ...\nwrong replies 0\n```\n")
 
-    def test_large_clusters_starts_watches_and_restarts_a_fleet(self):
-        self.assertRegex(self.check(large_clusters("Rehearse on one machine")),
+    def test_the_rehearsal_starts_watches_and_restarts_a_fleet(self):
+        self.assertRegex(self.check(sizing("Rehearse on one machine")),
                          r"(?s)web +12 +12 .*\nPASS\n.*healthy \(1 member is down.*"
                          r"Notice: +node host-9 .*healthy \(all members of the fleet are up\)")
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # test: group=waiting load=30 jobs=rest
-"""The guide to joining servers, and the broadcast guide's subscriber, work as printed.
+"""The guides to joining and guarding servers, and the sample subscriber, work as printed.
 
 on_hosts.py runs the jobs that need systemd.
 """
@@ -10,11 +10,11 @@ import sys
 
 import lib
 from lib.fleet_case import FleetCase, join
-from pages import ON_PATH, PageCase, guide
+from pages import ON_PATH, PageCase, configuration, guide, section, shell
 
 # A cluster of three servers with their own CA and a password, the first at 10.0.0.1:6379.
 SERVERS = """```sh
-ip address add 10.0.0.1/32 dev lo
+ip address replace 10.0.0.1/32 dev lo
 new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc"
 $new -subj /CN=ca -keyout ca.key -out ca.crt
 $new -subj /CN=server -keyout server.key -out server.crt -CA ca.crt -CAkey ca.key
@@ -42,6 +42,31 @@ kill $(jobs -p)
 ```
 """
 
+# Six servers with a password on 10.0.0.1 to 10.0.0.6, and a guard on each of 10.0.1.1 to 10.0.1.3.
+GUARDED_SERVERS = """
+export REDISCLI_AUTH=SERVERS_PASSWORD
+for ip in 10.0.0.{1..6}; do
+  ip address replace $ip/32 dev lo; mkdir $ip
+  SERVER --bind $ip --bind-source-addr $ip --cluster-enabled yes --dir $ip --save "" \\
+      --requirepass $REDISCLI_AUTH --masterauth $REDISCLI_AUTH >/dev/null &
+  until redis-cli -h $ip ping; do sleep 0.1; done
+done
+redis-cli --cluster create 10.0.0.{1..6}:6379 --cluster-replicas 1 --cluster-yes
+export REDISCLI_AUTH=GUARDS_PASSWORD
+for i in 1 2 3; do
+  ip address replace 10.0.1.$i/32 dev lo; mkdir $i
+  sed "s/^guard-zone a/guard-zone $i/" guard.conf > $i/guard.conf
+  hearsayd $i/guard.conf --bind 10.0.1.$i --bind-source-addr 10.0.1.$i --dir $i --pidfile pid \\
+      --daemonize yes
+done
+check="hearsayctl -h 10.0.1.1 -p 7379 check"
+until [[ $($check | grep BAD) =~ ^[^$'\\n']*observe[^$'\\n']*$ ]]; do sleep 0.2; done
+sed -i 's/^guard observe/guard yes/' [123]/guard.conf
+kill -HUP $(cat [123]/pid)
+until $check; do sleep 0.2; done
+kill $(cat [123]/pid) $(jobs -p)
+""".replace("SERVER ", f"{lib.REDIS} ")
+
 # Runs the subscriber with a cache that prints what it is told.
 RECORDING = """
 class Cache:
@@ -55,6 +80,13 @@ class Join(PageCase):
         steps, mark, undo = guide("join").partition("## Undo")
         self.check(ON_PATH + SERVERS + steps + ALL_LIST_THE_MEMBER + mark + undo
                    + NONE_LISTS_THE_MEMBER)
+
+
+class Guards(PageCase):
+    def test_guards_observe_and_then_protect_servers_with_a_password(self):
+        (self.home / "guard.conf").write_text(
+            configuration(section(guide("failover-guards"), "Steps")))
+        self.check(ON_PATH + shell(GUARDED_SERVERS))
 
 
 class Subscriber(FleetCase):

@@ -8,8 +8,8 @@ import lib
 from lib import ROOT
 
 DOCS = ROOT / "docs"
-PARTS = ["Start", "Run a fleet", "Write applications", "Redis and Valkey", "Reference", "Internals"]
-# By page, the headings of its steps, its check, its way back and its limits.
+PARTS = ["Fleets", "Redis and Valkey", "Look up"]
+# By page, the headings of its steps, its check, its undoing and its limits.
 JOBS = {
     "install": ("Binary archive", "Check", "Undo", "Limits"),
     "guides/first-hosts": ("Steps", "Check", "Undo", "Limits"),
@@ -25,9 +25,9 @@ JOBS = {
     # The steps of these jobs include their check and their way back.
     "guides/discovery": ("Replace a backend without failed requests", "Limits"),
     "guides/consul": ("Move a running system", "What is not there"),
-    "guides/large-clusters": ("4. Start the fleet", "6. Upgrade", "Limits"),
     # These jobs change nothing, so they need no way back.
-    "guides/sizing": ("Your own load", "Check", "Limits"),
+    "guides/sizing": ("Choose the flags", "Your own load", "Check", "Thousands of hosts",
+                      "Limits"),
     "guides/broadcast": ("A subscriber that reconnects", "Push with confirmation", "Limits"),
 }
 # The index leads to each of these commands in one step.
@@ -46,8 +46,14 @@ def headings(text):
     return re.findall(r"^## (.*)", text, re.M)
 
 
+def fleets_path():
+    """The guides that the index lists for a fleet."""
+    index = (DOCS / "README.md").read_text().partition("## Redis and Valkey")[0]
+    return sorted(set(re.findall(r"]\((guides/[^)#]+)", index)))
+
+
 class Outline(unittest.TestCase):
-    def test_the_index_is_sorted_by_job(self):
+    def test_the_index_has_two_paths_and_then_the_reference(self):
         self.assertEqual(headings((DOCS / "README.md").read_text()), PARTS)
 
     def test_a_jobs_page_has_the_outcome_and_then_its_parts_in_order(self):
@@ -62,9 +68,12 @@ class Outline(unittest.TestCase):
         self.assertEqual([name for name in pages if f"](docs/{name}.md)" not in readme], [])
 
     def test_a_fleets_operator_finds_a_command_for_each_task(self):
-        index = (DOCS / "README.md").read_text().partition("## Redis and Valkey")[0]
-        text = "".join((DOCS / name).read_text() for name in re.findall(r"]\((.+?)\)", index))
+        text = "".join((DOCS / name).read_text() for name in fleets_path())
         self.assertEqual([command for command in COMMANDS if command not in text], [])
+
+    def test_a_fleets_operator_meets_no_slots_or_guards(self):
+        self.assertEqual([name for name in fleets_path()
+                          if re.search(r"(?i)\b(slot|guard)s?\b", (DOCS / name).read_text())], [])
 
     def test_troubleshooting_starts_from_the_symptom(self):
         for name in "troubleshooting", "slots", "failover-guards":

@@ -147,7 +147,7 @@ deploy_manual() {
     as_root tar -C $root -xf $BASE
     quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
         --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" \
-        ca-certificates bind9-dnsutils ||
+        ca-certificates bind9-dnsutils python3 systemd-resolved ||
         die "what the package depends on cannot be installed (above)"
     as_root env HS_DEBIAN=$root HS_PACKAGE="$(the_package)" \
         HS_OLD_PACKAGE="$(echo "$PREVIOUS_TREE"/build/hearsay_*.deb)" tests/docs/on_hosts.py
