@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: "{{ $value }} masters fail their clients ({{ $labels.code }}), as seen from {{ $labels.instance }}"
           runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
-          docs: "docs/reference/health.md#problems"
+          docs: "docs/reference/problems.md"
       - alert: HearsayServiceDown
         expr: max by (job, namespace, service, name) (hearsay_service_passing_instances) == 0
         for: 30s
@@ -58,7 +58,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports the problem {{ $labels.code }}"
           runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
-          docs: "docs/reference/health.md#problems"
+          docs: "docs/reference/problems.md"
       - alert: HearsayUnprotected
         expr: hearsay_problems{impact="unprotected",code!~"guard-observes|guards-paused|no-candidate|no-quorum|guard-denied"} > 0
         for: 5m
@@ -66,7 +66,7 @@ groups:
         annotations:
           summary: "The guards could not fail over: {{ $labels.instance }} reports {{ $labels.code }}"
           runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
-          docs: "docs/reference/health.md#problems"
+          docs: "docs/reference/problems.md"
       - alert: HearsaySlotsFailed
         expr: hearsay_problems{code="master-failed"} > 0
         for: 30s
@@ -413,7 +413,7 @@ groups:
         annotations:
           summary: "The changes of {{ $labels.instance }} exceed fleet-change-rate, and reach the fleet late"
           runbook: "Find the program on that host that keeps changing its instances or tags, or raise fleet-change-rate."
-          docs: "docs/reference/configuration.md#fleet-change-rate"
+          docs: "docs/reference/discovery.md#the-rate-limit-for-changes"
       - alert: HearsayChangesSlow
         expr: histogram_quantile(0.9, sum by (job, namespace, service, le) (rate(hearsay_fleet_change_age_seconds_bucket[10m]))) > 2
         for: 15m

@@ -68,7 +68,7 @@ if(NOT HS_SANITIZE AND NOT HS_COVERAGE)
                $<TARGET_FILE:hs_lease>)
 endif()
 compute_test(lint_metrics_page lint quick sh -c
-  "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/docs/reference/metrics.md -")
+  "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/tests/golden/metrics.txt -")
 
 # The quick part of `tools/dev previous`. The old hearsayd is compiled while other tests wait.
 set(previous ${CMAKE_SOURCE_DIR}/tools/dev previous-one)

@@ -13,7 +13,7 @@ import sys
 import bench_runs
 import published
 from bench_runs import BUILD, CORES, HEARSAYD, Failure
-from bench_table import spread, table
+from bench_table import spread, table, with_range
 from rounds import count_of
 
 TABLE = "backends"
@@ -50,7 +50,7 @@ def row(load: str, options: argparse.Namespace) -> list[str]:
     cells = [load, spread([times[0] for times in rounds])]
     for k in range(1, len(PATHS)):  # two digits would hide a difference of 4 %
         ratios = [times[k] / times[0] for times in rounds]
-        cells.append(f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
+        cells.append(with_range(*(f"{of(ratios):.2f}" for of in (statistics.median, min, max))))
     return cells
 
 

@@ -1,4 +1,5 @@
 """Turns the measurements of bench.py into the rows of a Markdown table."""
+import decimal
 import math
 import statistics
 from typing import Callable, Iterable, NamedTuple, Sequence
@@ -33,11 +34,17 @@ def median(values: Sequence[float]) -> str:
     return short(statistics.median(values)) if values else "-"
 
 
+def with_range(middle: str, low: str, high: str) -> str:
+    """Adds the range to a printed median, if the range is wider than a tenth of that median."""
+    value, least, most = (decimal.Decimal(text.replace(",", "")) for text in (middle, low, high))
+    return f"{middle} ({low} to {high})" if most - least > abs(value) / 10 else middle
+
+
 def spread(values: Sequence[float]) -> str:
-    """The median, and the range if there are several values."""
+    """The median, and the range if the values differ much."""
     if len(values) < 2:
         return median(values)
-    return f"{median(values)} ({short(min(values))} to {short(max(values))})"
+    return with_range(median(values), short(min(values)), short(max(values)))
 
 
 def values(measure: Measure, rounds: Rounds, server: str) -> list[float]:

@@ -48,7 +48,7 @@ void hs_http_told(struct hs_http *m);
 void hs_http_renew(struct hs_http *m);
 void hs_http_destroy(struct hs_http *m);
 
-/* Generates docs/reference/metrics.md from the metric table. */
+/* Lists every series of the metric table, for tools/metrics-page. */
 void hs_http_print_metrics_page(FILE *out);
 
 #endif

@@ -71,7 +71,6 @@ bool conf_is_omitted(const struct conf_row *row, char *why, size_t why_n);
 
 /* help.c */
 extern const char *const conf_group_titles[CONF_GROUPS];
-void conf_print_wrapped(const char *indent, const char *text);
 
 /* Data-store directives, accepted and ignored; ends with NULL. */
 extern const char *const conf_ignored[];

@@ -4,6 +4,8 @@
  * the time per event falls as the rate rises. The figures are fitted to `hearsay-bench --mode
  * fleet` with 500 to 16,000 members, on the reference host: a virtual Xeon of 2 GHz. A small task
  * that runs on both hosts scales the wake-ups and the work to this host.
+ *
+ * The model was fitted on two virtual machines: that Xeon, and an EPYC.
  */
 #include "explain.h"
 

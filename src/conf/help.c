@@ -19,7 +19,7 @@ const char *const conf_group_titles[CONF_GROUPS] = {
     [CONF_OURS] = "Resource, security and metrics",
 };
 
-void conf_print_wrapped(const char *indent, const char *text)
+static void print_wrapped(const char *indent, const char *text)
 {
     while (*text != '\0') {
         size_t n = strlen(text);
@@ -40,7 +40,7 @@ static void print_row(const struct conf_row *row)
     const char *unit = row->unit[0] == '\0' ? "" : " ";
     printf("  --%s  [%s%s%s; default %s%s]\n", row->name, range, unit, row->unit,
            row->initial[0] == '\0' ? "none" : row->initial, row->live ? "; live" : "");
-    conf_print_wrapped("        ", row->help);
+    print_wrapped("        ", row->help);
     if (row->alias != NULL)
         printf("        Alias: %s.\n", row->alias);
     if (conf_is_omitted(row, why, sizeof(why)))

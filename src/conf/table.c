@@ -257,8 +257,8 @@ const struct conf_row conf_table[] = {
     TEXT(SERVER, CONF_CLIENTS, "requirepass", requirepass, NULL, "", LIVE,
          "Password of the default user. A 'user default' line overrides it."),
     TEXT(SERVER, CONF_CLIENTS, "aclfile", aclfile, NULL, "", ONCE,
-         "File of ACL users in the format of Redis, which is read at the start. A relative path "
-         "starts at 'dir'. A 'user' line overrides the file's user of that name."),
+         "File of ACL users in the format of Redis, which is read at the start and on SIGHUP. A "
+         "relative path starts at 'dir'. A 'user' line overrides the file's user of that name."),
     NUMBER(SERVER, CONF_CLIENTS, "maxclients", NULL, maxclients, 1, 1000000, "10000", "connections",
            LIVE,
            "Maximum number of client connections. At run time it cannot be raised above its "
@@ -575,8 +575,9 @@ const struct conf_row conf_table[] = {
          "majority of the guards."),
     TEXT(SERVER, CONF_GUARD, "guard-auth-user", guard_auth_user, NULL, "", LIVE,
          "ACL user with which a guard or monitor logs in to the servers. It needs +ping +info "
-         "+cluster|nodes and, on a guard, +cluster|failover. +config|get, +cluster|shards and "
-         "+acl|list are optional."),
+         "+cluster|nodes and, on a guard, +cluster|failover. +config|get, +cluster|shards, "
+         "+acl|list and +cluster|saveconfig are optional. Without +client|info and +client|list, "
+         "a master may get no lease."),
     TEXT(SERVER, CONF_GUARD, "guard-auth-pass", guard_auth_pass, NULL, "", LIVE,
          "Password of guard-auth-user, or the servers' requirepass if no user is set."),
     OTHER(SERVER, CONF_GUARD, CONF_RANGES, "guard-auth-networks", guard_auth_networks, 0, 0, "auto",

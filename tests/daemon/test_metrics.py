@@ -13,7 +13,7 @@ from lib import own_network
 from lib.daemon import HEARSAYD, Node, StoppedThread, free_port, run
 from lib.exposition import MetricsPage
 
-DOCS = os.path.join(os.path.dirname(__file__), "../../docs/reference/metrics.md")
+DOCS = os.path.join(os.path.dirname(__file__), "../golden/metrics.txt")
 
 
 def pages_names():

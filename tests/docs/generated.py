@@ -2,6 +2,8 @@
 import collections
 import re
 
+INTERNAL_METRIC = re.compile(r"hearsay_(core|net|owner|watch|admin)_")
+
 
 def page(title, source, guide, lines):
     return "\n".join([f"# {title}", "", f"`tools/dev docs` generates this page from {source}.",
@@ -44,21 +46,75 @@ def alert_row(rule):
 
 def alerts(root):
     rules = "deploy/prometheus-rules.yml"
-    titles = {"hearsay": "Nodes, slots and guards", "hearsay-fleet": "Fleets"}
+    titles = {"hearsay-fleet": "Fleets", "hearsay": "Every node, slots and guards"}
     lines = ["Each name links to the alert's page, and the alert's annotation `runbook` has the "
-             "remedy.", "A fleet needs both groups: the first group's alerts about a node's "
+             "remedy.", "A fleet needs both groups: the second group's alerts about a node's "
              "process, disk, services and", "messages also fire on its members.", ""]
-    for group in (root / rules).read_text().split("\n  - name: ")[1:]:
+    groups = (root / rules).read_text().split("\n  - name: ")[1:]
+    for group in sorted(groups, key=lambda text: list(titles).index(text.split()[0])):
         lines += [f"## {titles[group.split()[0]]}", "", *table(
             ("Alert", "Severity", "Summary"), map(alert_row, group.split("- alert: ")[1:]))]
     return page("Alerts", f"`{rules}`", "[Monitoring](../guides/monitoring.md)", lines)
 
 
-def ctl_commands(help_text):
-    """The table of hearsayctl's commands."""
-    listed = re.search(r"^Commands:\n((?:  .*\n)+)", help_text, re.M)[1].replace("|", "\\|")
-    rows = (re.split(r"  +", line.strip(), maxsplit=1) for line in listed.splitlines())
-    return "\n".join(table(("Command", "Purpose"), ((f"`{use}`", what) for use, what in rows)))
+def metric_families(listing):
+    """For each family: its name, type, description, labels and field of INFO."""
+    families = collections.defaultdict(list)
+    for line in listing.splitlines():
+        series, kind, description, source = line[2:-2].split(" | ")
+        name, _, label = series.strip("`}").partition("{")
+        families[name].append((kind, description, label, source))
+    for name, rows in families.items():
+        kind, description, label, source = rows[0]
+        labels = source.removeprefix("labels: ") if source.startswith("labels: ") else ""
+        if label:
+            labels = label.partition("=")[0]
+            values = ", ".join(row[2].split('"')[1] for row in rows)
+            description += f" Values of `{labels}`: {values}."
+        yield name, kind, description, labels, source if source[0] == "`" and not label else ""
+
+
+def named_words(root):
+    """The words of the alerts, the dashboards and the users' pages."""
+    paths = [root / "deploy/prometheus-rules.yml", root / "deploy/grafana-dashboard.json",
+             *root.glob("docs/guides/*.md"), *root.glob("docs/reference/*.md")]
+    return {re.sub(r"_(bucket|sum|count)$", "", word) for path in paths
+            if path.name != "metrics.md" for word in re.findall(r"\w+", path.read_text())}
+
+
+def metrics(root):
+    # A metric belongs to the first section whose pattern matches its name.
+    sections = {
+        "Only guards, agents and monitors": r"hearsay_(guard|agent|monitor)_",
+        "Only clusters with slots": r".*_(slots|epoch|shards|masters?|switches)(_|$)",
+        "Internal counters": INTERNAL_METRIC,
+        "Names of redis_exporter": "redis_",
+        "Every node": r"(?!hearsay_(fleet|service|dns|consul)_)",
+        "Fleets and service discovery": ""}
+    named, rows = named_words(root), collections.defaultdict(list)
+    listing = (root / "tests/golden/metrics.txt").read_text()
+    for name, kind, description, labels, field in metric_families(listing):
+        if INTERNAL_METRIC.match(name) and not {name, field.strip("`")} & named:
+            continue
+        title = next(title for title, pattern in sections.items() if re.match(pattern, name))
+        series = f"{name}{{{labels}}}" if labels else name
+        rows[title].append((f"`{series}`", kind, f"{description} Field: {field}." if field
+                            else description))
+    lines = ["""\
+- Braces hold a metric's labels. *Field* names the same value in a command's reply, usually `INFO`.
+- Metrics that redis_exporter also has keep its names, so existing dashboards still work.
+- Of the internal counters (`hearsay_core_*`, `_net_*`, `_owner_*`, `_watch_*` and `_admin_*`), this
+  page lists those that an alert, the Grafana dashboard or another page names. `/metrics` describes
+  all of them in its `HELP` lines.
+- `hearsay_guard_*` exist only on guards, `hearsay_agent_*` only on agents, and
+  `hearsay_monitor_*` only with `monitor`.
+- With `monitor`, the cluster's state, slots, nodes, size and current epoch describe the
+  monitored cluster. Bus traffic and `redis_cluster_my_epoch` are the node's own.
+- `CONFIG RESETSTAT` resets the counters that `CLUSTER INFO` and `INFO` also show.""", ""]
+    for title in reversed(sections):
+        lines += [f"## {title}", "", *table(("Metric", "Type", "Description"), rows[title])]
+    return page("Metrics", "the tables in the source", "[Monitoring](../guides/monitoring.md)",
+                lines)
 
 
 def as_map(reply):
@@ -69,21 +125,23 @@ def quoted(names):
     return ", ".join(f"`{name.rpartition('|')[2].upper()}`" for name in sorted(names))
 
 
+def is_redirected(docs):
+    return docs["summary"].startswith("A command on keys")
+
+
 def command_list(node):
-    answered, redirected = collections.defaultdict(list), collections.defaultdict(list)
-    containers = {}
+    answered, containers = collections.defaultdict(list), {}
     for name, reply in as_map(node.call("COMMAND", "DOCS")).items():
         docs = as_map(reply)
         if "subcommands" in docs:
             containers[quoted([name])] = as_map(docs["subcommands"])
-        else:
-            has_keys = docs["summary"].startswith("A command on keys")
-            (redirected if has_keys else answered)[docs["group"]].append(name)
-    lines = []
+        elif not is_redirected(docs):
+            answered[docs["group"]].append(name)
+    lines = ["hearsayd also knows the commands on keys of Redis and Valkey, but only",
+             "[redirects](commands.md#redis-commands) them. `COMMAND LIST` names them all.", ""]
     for title, head, groups in (
-            ("Commands with subcommands", ("Command", "Subcommands"), containers),
             ("Commands that hearsayd answers", ("Group", "Commands"), answered),
-            ("Commands that hearsayd redirects", ("Group", "Commands"), redirected)):
+            ("Commands with subcommands", ("Command", "Subcommands"), containers)):
         lines += [f"## {title}", "",
                   *table(head, [(key, quoted(groups[key])) for key in sorted(groups)])]
     return page("Command list", "hearsayd's `COMMAND DOCS`", "[Commands](commands.md)", lines)

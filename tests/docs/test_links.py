@@ -35,7 +35,8 @@ def blank(pattern, text):
 
 
 def anchors(page):
-    """The anchors that GitHub generates for the headings of a page."""
+    """The anchors that GitHub generates for the headings of a page, and those of table rows."""
+    yield from re.findall(r'<a id="([\w-]+)">', page.read_text())
     seen = collections.Counter()
     for heading in HEADING.findall(blank(FENCED, page.read_text())):
         slug = re.sub(r"[^\w -]", "", LINK.sub("", heading).lower()).replace(" ", "-")

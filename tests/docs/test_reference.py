@@ -17,7 +17,6 @@ BUILD = lib.BUILD
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
 COMMAND_LIST = ROOT / "docs/reference/command-list.md"
-HEARSAYCTL = ROOT / "docs/reference/hearsayctl.md"
 METRICS = ROOT / "docs/reference/metrics.md"
 
 
@@ -26,15 +25,8 @@ def current_configuration():
     return prose + mark + subprocess.check_output([BUILD / "config-page"], text=True)
 
 
-def current_hearsayctl():
-    head, begin, rest = HEARSAYCTL.read_text().partition("<!-- commands -->\n")
-    _, end, tail = rest.partition("<!-- end commands -->")
-    commands = generated.ctl_commands(subprocess.check_output([lib.CTL, "--help"], text=True))
-    return f"{head}{begin}\n{commands}\n{end}{tail}"
-
-
 def current_pages(node):
-    return {HEARSAYCTL: current_hearsayctl(),
+    return {METRICS: generated.metrics(ROOT),
             ROOT / "docs/reference/alerts.md": generated.alerts(ROOT),
             CONFIGURATION: current_configuration(),
             COMMAND_LIST: generated.command_list(node),
@@ -65,11 +57,14 @@ class Reference(unittest.TestCase):
                  if path.read_text() != text]
         self.assertEqual(stale, [], "run tests/docs/test_reference.py --write")
 
-    def test_every_command_and_subcommand_is_in_the_page(self):
+    def test_every_command_and_subcommand_is_in_the_page_or_is_only_redirected(self):
         names = [name.upper().partition("|") for name in self.node.call("COMMAND", "LIST")]
         self.assertGreater(len(names), 300)
         missing, listed = [], COMMAND_LIST.read_text()
+        docs = generated.as_map(self.node.call("COMMAND", "DOCS"))
         for command, _, sub in names:
+            if not sub and generated.is_redirected(generated.as_map(docs[command.lower()])):
+                continue
             page = self.page if command == "HEARSAY" else listed
             lines = re.findall(rf"^.*`{re.escape(command)}[` ].*$", page, re.MULTILINE)
             if not any(sub in ("", "HELP") or re.search(rf"[` ]{sub}[` ]", x) for x in lines):

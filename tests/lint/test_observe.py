@@ -16,10 +16,10 @@ ignoring offset""".split())
 
 
 def known():
-    """Series names of docs/reference/metrics.md, and the labels they have beside those of a scrape."""
+    """The names of all series, and the labels they have beside those of a scrape."""
     series, labels = set(), {"job", "instance", "namespace", "service"}
     rows = re.findall(r"^\| `([a-z_]+)(?:\{(\w+)=[^`]*\})?` \| (\w+) \|.*\| ([^|]*) \|$",
-                      (ROOT / "docs/reference/metrics.md").read_text(), re.MULTILINE)
+                      (ROOT / "tests/golden/metrics.txt").read_text(), re.MULTILINE)
     for name, label, kind, source in rows:
         endings = ("_bucket", "_sum", "_count") if kind == "histogram" else ("",)
         series |= {name + e for e in endings}

@@ -53,7 +53,7 @@ verb_clients() {
 
 verb_docs() {
     verb_build
-    build/metrics-page >build/metrics.md && mv build/metrics.md docs/reference/metrics.md
+    build/metrics-page >build/metrics.txt && mv build/metrics.txt tests/golden/metrics.txt
     HS_BUILD=$ROOT/build tests/docs/test_reference.py --write
     echo "Regenerated the reference pages in docs/reference."
 }

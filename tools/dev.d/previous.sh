@@ -63,12 +63,14 @@ metric_names() {
 # unpack_previous_tests DIRECTORY. A failure of those tests means that a promise is broken, or that
 # the changelog and tests/previous.patch must name the change.
 unpack_previous_tests() {
-    local page=docs/reference/metrics.md
+    local list=tests/golden/metrics.txt released
     unpack_release $PREVIOUS_RELEASE "$1"
     ! grep -q '^--- ' tests/previous.patch || patch -s -f -p1 -d "$1" <tests/previous.patch
-    ! metric_names "$1/$page" | grep -vxFf <(metric_names $page) ||
+    released=$1/$list
+    [ -f "$released" ] || released=$1/docs/reference/metrics.md # the full list of 1.10.0
+    ! metric_names "$released" | grep -vxFf <(metric_names $list) ||
         die "the metrics above were released, and no longer exist"
-    cp $page "$1/$page" # the old tests require the page to list the new metrics too
+    cp $list "$released" # the old tests require their list to have the new metrics too
 }
 
 previous_replies() {

@@ -1,4 +1,7 @@
-/* metrics-page.c - prints docs/reference/metrics.md; `tools/dev docs` puts it in its place. */
+/* metrics-page.c - prints the full list of metrics.
+ *
+ * `tools/dev docs` saves the list as tests/golden/metrics.txt, by which tests notice a metric that
+ * has vanished. tests/docs/generated.py then makes docs/reference/metrics.md from that list. */
 #include "hearsay/http.h"
 #include "hearsay/plugin.h"
 

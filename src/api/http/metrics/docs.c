@@ -1,24 +1,7 @@
-/* docs.c - docs/reference/metrics.md, from the table. */
+/* docs.c - a row for each series of the table, from which docs/reference/metrics.md is made. */
 #include "http_int.h"
 
 #include <string.h>
-
-static const char *const intro =
-    "# Metrics\n"
-    "\n"
-    "`tools/dev docs` generates this page from the tables in the source. The\n"
-    "[monitoring guide](../guides/monitoring.md) explains how to scrape and protect the port.\n"
-    "\n"
-    "- Metrics that redis_exporter also has keep its names, so existing dashboards still work.\n"
-    "- `hearsay_guard_*` exist only on guards, `hearsay_agent_*` only on agents, and\n"
-    "  `hearsay_monitor_*` only with `monitor`.\n"
-    "- With `monitor`, the cluster's state, slots, nodes, size and current epoch describe the\n"
-    "  monitored cluster. Bus traffic and `redis_cluster_my_epoch` are the node's own.\n"
-    "- `CONFIG RESETSTAT` resets the counters that `CLUSTER INFO` and `INFO` also show.\n"
-    "- The last column names the source, which is usually a field of `INFO hearsay`.\n"
-    "\n"
-    "| metric | type | description | source |\n"
-    "|---|---|---|---|\n";
 
 static const char *const type_names[] = {
     [GAUGE] = "gauge", [COUNTER] = "counter", [HISTOGRAM] = "histogram"};
@@ -50,7 +33,6 @@ static void print_description(FILE *out, const struct metrics_row *row)
 
 void hs_http_print_metrics_page(FILE *out)
 {
-    fputs(intro, out);
     for (uint32_t i = 0; i < metrics_table_n(); i++) {
         const struct metrics_row *row = metrics_table_row(i);
         const char *open = row->label[0] != 0 ? "{" : "", *close = row->label[0] != 0 ? "}" : "";

@@ -1,5 +1,5 @@
 /* The table of events is whole, and docs/reference/events.md has it as it is. To write it
- * there after a change: HS_UPDATE_DOCS=1 build/check_watch_table. */
+ * there after a change: HS_UPDATE_DOCS=1 build/check_events_table. */
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "events_int.h"
 #include "hs_test.h"
@@ -16,17 +16,52 @@ enum { PAGE_MAX = 65536 };
 
 static char page[PAGE_MAX], table[PAGE_MAX];
 
+static bool needs_slots(const char *name)
+{
+    static const char *const starts[] = {
+        "guard-", "agent-", "monitor-", "switch-master", "role",         "slots",       "epoch",
+        "state",  "vote",   "split",    "follower",      "equal-epochs", "sub-replica",
+    };
+    for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
+        if (strncmp(name + 1, starts[i], strlen(starts[i])) == 0)
+            return true;
+    return false;
+}
+
+/* The start and the end of a condition share a row. */
+static void render_section(FILE *out, const char *title, bool with_slots)
+{
+    static const char common[] = "node name address role";
+    fprintf(out, "\n### %s\n\n| Event | Keys | Script | What happened |\n|---|---|---|---|\n",
+            title);
+    for (uint32_t i = 0; i < HS_EVENTS_KINDS; i++) {
+        const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i), *end = NULL;
+        if (i >= hs_events_of_condition(0)) {
+            end = hs_events_row((enum hs_events_kind)++ i);
+            ck_assert(end->urgent == r->urgent);
+        }
+        if (needs_slots(r->name) != with_slots)
+            continue;
+        size_t skipped = strncmp(r->fields, common, strlen(common)) == 0 ? strlen(common) : 0;
+        fprintf(out, "| `%s`", r->name);
+        if (end != NULL)
+            fprintf(out, ", `%s`", end->name);
+        fprintf(out, " | `%s%s` | %s | %s", skipped > 0 ? "NODE" : "", r->fields + skipped,
+                r->urgent ? "yes" : "no", r->help);
+        if (end != NULL)
+            fprintf(out, " *End:* %s", end->help);
+        fputs(" |\n", out);
+    }
+}
+
 static void render(void)
 {
-    size_t n = (size_t)snprintf(table, sizeof(table),
-                                "| event | keys | script | what happened |\n"
-                                "|---|---|---|---|\n");
-    for (uint32_t i = 0; i < HS_EVENTS_KINDS; i++) {
-        const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i);
-        n += (size_t)snprintf(table + n, sizeof(table) - n, "| `%s` | `%s` | %s | %s |\n", r->name,
-                              r->fields, r->urgent ? "yes" : "", r->help);
-        ck_assert_uint_lt(n, sizeof(table));
-    }
+    FILE *out = fmemopen(table, sizeof(table), "w");
+    ck_assert_ptr_nonnull(out);
+    render_section(out, "Events of fleets and of every node", false);
+    render_section(out, "Events of clusters with slots, guards and agents", true);
+    ck_assert_int_eq(fclose(out), 0);
+    ck_assert_uint_lt(strlen(table), sizeof(table) - 1);
 }
 
 static void load(void)
