@@ -1,4 +1,8 @@
-/* audit.c - the final comparison of the target with the roster: members, hash and services. */
+/* audit.c - the final comparison of the target with the roster: members, hash and services.
+ *
+ * The audit waits until the target has read its backlog, and then compares every member and every
+ * service. For the services of --host-services, it compares the number of passing instances.
+ */
 #include "fleet.h"
 
 #include <stdlib.h>

@@ -1,4 +1,8 @@
-/* judge.c - what each answer may say about each member. */
+/* judge.c - what each answer may say about each member.
+ *
+ * An answer is wrong if it shows an older state than an earlier answer did. A late answer comes
+ * from a backlog, and is not wrong.
+ */
 #include "judge.h"
 
 #include <stdlib.h>

@@ -2,6 +2,10 @@
  *
  * While a change is awaited, the planned queries ask for its service. Watching the changes thus
  * adds no load. A target without DNS is asked on its client port, and only for awaited changes.
+ *
+ * Queries ask for A records, or for SRV records if the target is not on IPv4 loopback. An answer
+ * that shows a change is followed at once by a query for the next change, so a low rate can be
+ * exceeded.
  */
 #include "fleet.h"
 

@@ -3,6 +3,8 @@
  * Of ten changes, four are check results, two are tags, two are joins and one is a leave. The tenth
  * is a crash or a lost host. A change for which no member qualifies becomes a change of a tag.
  * With definitions, two registrations or deregistrations replace one check result and one tag.
+ *
+ * A member that is down is reaped after two node timeouts. A publisher changes only its tags.
  */
 #include "schedule.h"
 

@@ -1,4 +1,9 @@
-/* streams.c - the table of streams, the plan of their messages, and the receipts. */
+/* streams.c - the table of streams, the plan of their messages, and the receipts.
+ *
+ * The publishers share a send window of 1 MiB, with at least 16 KiB each. The members of
+ * --idle-streams publish at least 5 s before the measurement. Streams beyond --peers belong to
+ * members that have left.
+ */
 #include "streams.h"
 
 #include <stdlib.h>

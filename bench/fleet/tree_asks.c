@@ -1,6 +1,9 @@
 /* tree_asks.c - the emulated members confirm the asks of the target's own clients.
  *
  * Every neighbour is a child in the target's own stream, so an ask needs no reminder.
+ *
+ * That holds with --rate. Without that option, the members confirm an ask at its first reminder,
+ * after 250 ms.
  */
 #include "tree.h"
 

@@ -2,6 +2,8 @@
  *
  * Each watcher follows one tag of the service host-0. A join or a leave is timed until a reply
  * shows it. No watcher asks unless the target has woken it, so the audit finds a lost wake-up.
+ *
+ * At the end, each watcher's last reply must have exactly the living members with its tag.
  */
 #include "fleet.h"
 

@@ -8,6 +8,8 @@
  * A pause delays every subscriber and publisher, so no message waits for longer than PAUSE_MS. The
  * node is then strict, and allows only STRICT_LAG_MS. Each eviction keeps the node strict, so a
  * stalled client gains no new pause by reconnecting.
+ *
+ * The node stays strict for STRICT_MS after the last such pause or eviction.
  */
 #include "clients/clients.h"
 
