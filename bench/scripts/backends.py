@@ -50,7 +50,8 @@ def row(load: str, options: argparse.Namespace) -> list[str]:
     cells = [load, spread([times[0] for times in rounds])]
     for k in range(1, len(PATHS)):  # two digits would hide a difference of 4 %
         ratios = [times[k] / times[0] for times in rounds]
-        cells.append(with_range(*(f"{of(ratios):.2f}" for of in (statistics.median, min, max))))
+        figures = statistics.median(ratios), min(ratios), max(ratios)
+        cells.append(with_range(*(f"{figure:.2f}" for figure in figures)))
     return cells
 
 

@@ -7,6 +7,14 @@ Tests that apply only to other versions are not counted.
 
 --page also rewrites the support matrix in docs/reference/compatibility.md.
 """
+# The servers' own cluster suites can also run against hearsayd: `runtest-cluster` of Redis, and
+# `runtest --single unit/cluster/NAME` of Valkey. In the server's source tree:
+#
+# 1. Replace the server binary in src/ with a script that ends in
+#    `exec hearsayd "$@" --reactors 1 --cluster-nodes-max 64`.
+# 2. Change cluster_write_test to expect "ERR hearsay keeps no data".
+# 3. For Valkey, make the script print "PID: N" and "Server initialized" first, and add
+#    `--pidfile ""`.
 import pathlib
 import re
 import sys
