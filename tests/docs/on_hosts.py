@@ -16,7 +16,7 @@ ADDRESSES = "10.0.0.1", "10.0.0.2", "10.0.0.3"
 BOOT_S, COMMANDS_S = 120, 120
 CGROUPS = "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"
 ANSWER = "dig @127.0.0.1 -p 8600 +short web.service.hearsay"
-NODE_TIMEOUT = "hearsayctl -p 7380 config get cluster-node-timeout"
+NODE_TIMEOUT = "hearsayctl config get cluster-node-timeout"
 RUNNING_VERSION = "/proc/$(systemctl show -P MainPID hearsayd@fleet)/exe --version"
 
 
@@ -127,7 +127,7 @@ class Hosts(lib.Case):
         self.change_a_setting(hosts)
         hosts[2].follow(block("first-hosts", "Undo"))
         hosts[0].follow(Block(
-            "until hearsayctl -p 7380 members --state left | grep 10.0.0.3; do sleep 0.2; done\n"
+            "until hearsayctl members --state left | grep 10.0.0.3; do sleep 0.2; done\n"
             "journalctl -q -u hearsayd@fleet | grep Ready\n"
             "test -s /usr/share/doc/hearsay/examples/fleet.conf\n"
             "apt remove -y hearsay\n! systemctl is-active hearsayd@fleet", []))
