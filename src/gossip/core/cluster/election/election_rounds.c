@@ -6,8 +6,8 @@
  * time from the wall clock.
  *
  * A candidate derives its epoch from its time slot, and requests votes after a fixed delay.
- * Candidates that still collide retry after the round. A replica waits two rounds plus 250 ms for
- * each better replica of its shard.
+ * Candidates that still collide retry after the round. For each better replica of its shard, a
+ * replica waits two rounds, plus as many whole rounds as fit into 250 ms.
  */
 #include "cluster/calls.h"
 
