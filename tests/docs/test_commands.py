@@ -140,8 +140,9 @@ class Pages(PageCase):
         output = self.check(on_one_member(configuration(text), text + shell(
             "app() { REDISCLI_AUTH=APP_PASSWORD timeout 1 redis-cli -p 7380 --user app $1 || :; }\n"
             "app 'subscribe news __hearsay__:+missed'; app 'publish other x'; app shutdown\n"
-            "redis-cli -p 7380 shutdown")))
-        self.assertRegex(output, r"\+missed\n2\nNOPERM.*other.*\s+NOPERM.*shutdown.*\s+NOAUTH")
+            "app 'client pause 1'; redis-cli -p 7380 shutdown")))
+        self.assertRegex(output, r"\+missed\n2\nNOPERM.*other.*\s+NOPERM.*shutdown.*"
+                                 r"\s+NOPERM.*pause.*\s+NOAUTH")
 
     def test_the_discovery_guide_lists_an_instance_and_takes_it_out(self):
         lines = configuration(guide("discovery")) + "consul-port 8500\nconsul-register yes\n"
