@@ -94,7 +94,15 @@ void hs_json_print(FILE *f, const char *s, size_t n);
 size_t hs_percent_encode(const char *text, char *out, size_t size);
 size_t hs_percent_decode(const char *s, size_t n, char *out, size_t size);
 
+/* Writes 2 * n lower-case hexadecimal digits, without a NUL. */
+void hs_hex_encode(const uint8_t *bytes, size_t n, char *out);
+
 /* ---- Parsing user input. All functions before hs_password_read() are pure. ---- */
+
+/* Whether the n bytes at s are decimal digits, at least one, with a value of at most `max`. */
+bool hs_number_parse(const char *s, size_t n, uint64_t max, uint64_t *out);
+/* The same for the leading digits of a terminated text, which it removes. On false, *out is 0. */
+bool hs_number_shift(const char **text, int64_t max, int64_t *out);
 
 enum { HS_US_PER_MS = 1000, HS_US_PER_S = 1000000 };
 
@@ -165,6 +173,9 @@ void hs_prng_seed(struct hs_prng *r, uint64_t seed);
 uint64_t hs_prng_next(struct hs_prng *r);
 /* Uniform in [0, bound); bound > 0. */
 uint32_t hs_prng_below(struct hs_prng *r, uint32_t bound);
+
+/* Writes n hexadecimal digits from the kernel's generator, without a NUL. False if that fails. */
+bool hs_hex_random(char *out, size_t n);
 
 /* Returns zeroed, 64-byte aligned memory, or NULL. Large blocks are committed on first use.
  * hs_free(NULL) is allowed. */

@@ -21,16 +21,6 @@ static const struct {
     {INT64_C(86400) * HS_US_PER_S, {"d", "day", "days"}},
 };
 
-/* Removes the leading digits, which may be none. False if their value overflows. */
-static bool shift_digits(const char **text, int64_t *value)
-{
-    for (*value = 0; **text >= '0' && **text <= '9'; ++*text)
-        if (__builtin_mul_overflow(*value, 10, value) ||
-            __builtin_add_overflow(*value, **text - '0', value))
-            return false;
-    return true;
-}
-
 /* Removes the leading word, and returns its length in microseconds; 0 if it is not a unit. */
 static int64_t shift_unit(const char **text)
 {
@@ -47,19 +37,16 @@ static int64_t shift_unit(const char **text)
 /* Removes one number with its unit. */
 static bool shift_term(const char **text, int64_t *us)
 {
-    const char *first = *text;
-    int64_t whole, fraction = 0, scale = 1;
-    if (!shift_digits(text, &whole))
+    int64_t whole = 0, fraction = 0, scale = 1;
+    if (**text != '.' && !hs_number_shift(text, INT64_MAX, &whole))
         return false;
     if (**text == '.') {
-        first = ++*text;
-        if (!shift_digits(text, &fraction) || *text - first > DECIMALS_MAX)
+        const char *first = ++*text;
+        if (!hs_number_shift(text, INT64_MAX, &fraction) || *text - first > DECIMALS_MAX)
             return false;
         for (const char *p = first; p < *text; p++)
             scale *= 10;
     }
-    if (*text == first)
-        return false;
     int64_t unit = shift_unit(text);
     return unit != 0 && fraction * unit % scale == 0 && !__builtin_mul_overflow(whole, unit, us) &&
            !__builtin_add_overflow(*us, fraction * unit / scale, us);
@@ -71,7 +58,7 @@ bool hs_duration_parse(const char *text, int64_t bare_us, int64_t *us)
     text += strspn(text, BLANKS);
     const char *end = text;
     /* A bare number has no fraction: 15.000 may have been written for fifteen thousand. */
-    if (shift_digits(&end, &term) && end > text && end[strspn(end, BLANKS)] == '\0')
+    if (hs_number_shift(&end, INT64_MAX, &term) && end[strspn(end, BLANKS)] == '\0')
         return bare_us > 0 && !__builtin_mul_overflow(term, bare_us, us);
     do {
         if (!shift_term(&text, &term) || __builtin_add_overflow(total, term, &total))

@@ -45,13 +45,8 @@ static bool is_number(struct span s)
 
 bool hs_port_parse(const char *s, size_t n, uint16_t *port)
 {
-    uint32_t value = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (s[i] < '0' || s[i] > '9' || value > UINT16_MAX)
-            return false;
-        value = value * 10 + (uint32_t)(s[i] - '0');
-    }
-    if (value == 0 || value > UINT16_MAX)
+    uint64_t value;
+    if (!hs_number_parse(s, n, UINT16_MAX, &value) || value == 0)
         return false;
     *port = (uint16_t)value;
     return true;

@@ -1,6 +1,8 @@
 /* escape.c - text that a user or a server chose, made safe for a terminal, JSON or an event. */
 #include "hearsay/base.h"
 
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { REPLACEMENT = 0xfffd };
@@ -102,25 +104,15 @@ size_t hs_percent_encode(const char *text, char *out, size_t size)
     return n;
 }
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 size_t hs_percent_decode(const char *s, size_t n, char *out, size_t size)
 {
     size_t used = 0;
     HS_ASSERT(size > 0);
     for (size_t i = 0; i < n && used + 1 < size; i++, used++) {
-        int high = s[i] == '%' && i + 2 < n ? hex_digit(s[i + 1]) : -1;
-        int low = high >= 0 ? hex_digit(s[i + 2]) : -1;
         out[used] = s[i];
-        if (low >= 0) {
-            out[used] = (char)(high << 4 | low);
+        if (s[i] == '%' && i + 2 < n && isxdigit((uint8_t)s[i + 1]) &&
+            isxdigit((uint8_t)s[i + 2])) {
+            out[used] = (char)strtol((char[]){s[i + 1], s[i + 2], '\0'}, NULL, 16);
             i += 2;
         }
     }

@@ -1,4 +1,5 @@
 /* text.c - words, numbers and INFO fields in a server's reply. */
+#include "hearsay/base.h"
 #include "hearsay/server_text.h"
 
 #include <string.h>
@@ -24,13 +25,7 @@ bool hs_text_is(struct hs_arg text, const char *word)
 
 bool hs_text_number(struct hs_arg text, uint64_t max, uint64_t *out)
 {
-    uint64_t v = 0;
-    for (size_t i = 0; i < text.n; i++)
-        if (text.p[i] < '0' || text.p[i] > '9' || __builtin_mul_overflow(v, 10, &v) ||
-            __builtin_add_overflow(v, (uint64_t)(text.p[i] - '0'), &v) || v > max)
-            return false;
-    *out = v;
-    return text.n > 0;
+    return hs_number_parse(text.p, text.n, max, out);
 }
 
 bool hs_text_contains(struct hs_arg text, const char *part)

@@ -1,41 +1,25 @@
 /* number.c - numbers, shares, amounts of memory and times as text. */
 #include "conf_int.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-/* Digits of one base up to the first other character. False without digits or
- * beyond INT64_MAX. */
-static bool digits(const char **text, int base, int64_t *out)
-{
-    const char *p = *text;
-    int64_t v = 0;
-    for (; *p >= '0' && *p < '0' + base; p++) {
-        if (v > (INT64_MAX - (*p - '0')) / base)
-            return false;
-        v = v * base + (*p - '0');
-    }
-    bool some = p > *text;
-    *text = p;
-    *out = v;
-    return some;
-}
 
 bool conf_whole(const char *text, int base, int64_t *out)
 {
     bool negative = text[0] == '-';
     text += negative;
-    if (!digits(&text, base, out) || *text != '\0')
+    if (*text == '\0' || text[strspn(text, base == 8 ? "01234567" : "0123456789")] != '\0')
         return false;
-    if (negative)
-        *out = -*out;
-    return true;
+    uint64_t v = strtoull(text, NULL, base); /* saturates */
+    *out = (int64_t)(negative ? -v : v);
+    return v <= INT64_MAX;
 }
 
 bool conf_share(const char *text, int64_t max, struct hs_conf_share *out)
 {
     int64_t whole, hundredths = 0;
-    if (!digits(&text, 10, &whole) || whole > max)
+    if (!hs_number_shift(&text, max, &whole))
         return false;
     if (*text == '\0') {
         *out = (struct hs_conf_share){.n = (uint32_t)whole};
@@ -43,7 +27,7 @@ bool conf_share(const char *text, int64_t max, struct hs_conf_share *out)
     }
     if (*text == '.') {
         const char *decimals = ++text;
-        if (!digits(&text, 10, &hundredths) || text - decimals > 2)
+        if (!hs_number_shift(&text, INT64_MAX, &hundredths) || text - decimals > 2)
             return false;
         hundredths *= text - decimals == 1 ? 10 : 1;
     }
@@ -73,7 +57,7 @@ bool conf_memory(const char *text, int64_t *out)
         {"m", 1000000}, {"mb", 1 << 20}, {"g", 1000000000}, {"gb", 1 << 30},
     };
     int64_t v;
-    if (!digits(&text, 10, &v))
+    if (!hs_number_shift(&text, INT64_MAX, &v))
         return false;
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
         if (strcasecmp(text, units[i].unit) == 0 && v <= INT64_MAX / units[i].factor) {

@@ -81,24 +81,9 @@ static bool complain(char *why, size_t why_n, const char *word, const char *what
     return false;
 }
 
-/* Digits up to max; the length of an address without any. */
-static bool parse_bits(const char *text, uint32_t max, uint32_t *bits)
-{
-    *bits = max;
-    if (text == NULL)
-        return true;
-    if (text[0] == '\0' || strlen(text) > 3 || strspn(text, "0123456789") != strlen(text))
-        return false;
-    *bits = 0;
-    for (; *text != '\0'; text++)
-        *bits = *bits * 10 + (uint32_t)(*text - '0');
-    return *bits <= max;
-}
-
 static bool parse_range(const char *word, struct hs_range *r, char *why, size_t why_n)
 {
     char text[HS_RANGE_LEN];
-    uint32_t bits;
     size_t len = strlen(word);
     if (len >= sizeof(text))
         return complain(why, why_n, "...", "is too long for a network");
@@ -111,7 +96,8 @@ static bool parse_range(const char *word, struct hs_range *r, char *why, size_t 
                         "is not a network: use an address with a prefix length (10.0.0.0/8, "
                         "fd00::/8), or 'private', or 'auto' alone");
     bool v4 = is_ipv4(r->ip);
-    if (!parse_bits(slash, v4 ? IPV4_BITS : IPV6_BITS, &bits))
+    uint64_t bits = v4 ? IPV4_BITS : IPV6_BITS;
+    if (slash != NULL && (strlen(slash) > 3 || !hs_number_parse(slash, strlen(slash), bits, &bits)))
         return complain(why, why_n, word,
                         v4 ? "needs a prefix length from 0 to 32"
                            : "needs a prefix length from 0 to 128");
@@ -120,7 +106,7 @@ static bool parse_range(const char *word, struct hs_range *r, char *why, size_t 
     clear_host_bits(&clean);
     if (memcmp(&clean, r, sizeof(clean)) != 0) {
         put_ip(clean.ip, text, sizeof(text));
-        snprintf(why, why_n, "'%s' has bits set after its prefix; do you mean '%s/%" PRIu32 "'?",
+        snprintf(why, why_n, "'%s' has bits set after its prefix; do you mean '%s/%" PRIu64 "'?",
                  word, text, bits);
         return false;
     }

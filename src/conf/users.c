@@ -15,8 +15,8 @@ void hs_conf_hash(const char *p, size_t n, char hex[HS_HASH_LEN])
 {
     uint8_t hash[SHA256_DIGEST_LENGTH];
     SHA256((const uint8_t *)p, n, hash);
-    for (size_t i = 0; i < sizeof(hash); i++)
-        snprintf(hex + 2 * i, 3, "%02x", hash[i]);
+    hs_hex_encode(hash, sizeof(hash), hex);
+    hex[HS_HASH_LEN - 1] = '\0';
 }
 
 /* ---- one part of a user's rules: words with a blank between them ---- */

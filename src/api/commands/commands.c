@@ -21,11 +21,9 @@ static uint64_t random_seed(void)
  * getrandom() leaves zeros. */
 static void make_run_id(char id[HS_ID_LEN + 1])
 {
-    uint8_t bytes[HS_ID_LEN / 2] = {0};
-    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes))
-        memset(bytes, 0, sizeof(bytes));
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        snprintf(id + 2 * i, 3, "%02x", bytes[i]);
+    if (!hs_hex_random(id, HS_ID_LEN))
+        memset(id, '0', HS_ID_LEN);
+    id[HS_ID_LEN] = '\0';
 }
 
 static bool init_reactors(struct reactor *reactors, uint32_t n)

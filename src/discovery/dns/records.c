@@ -106,8 +106,7 @@ static void read_target(const struct zone_entry *e, const struct hs_instance *in
         add_labels(t, hs_instance_address(e->query.topo, in));
     } else {
         size_t len = address_of(e, in, bytes);
-        for (size_t i = 0; i < len; i++)
-            snprintf(hex + 2 * i, sizeof(hex) - 2 * i, "%02x", bytes[i]);
+        hs_hex_encode(bytes, len, hex);
         add_label(t, hex, 2 * len);
         add_label(t, "addr", strlen("addr"));
     }

@@ -19,20 +19,12 @@ struct message {
     struct hs_arg text;
 };
 
-static void put_hex(const uint8_t *bytes, size_t n, char *out)
-{
-    for (size_t i = 0; i < n; i++) {
-        out[2 * i] = "0123456789abcdef"[bytes[i] >> 4];
-        out[2 * i + 1] = "0123456789abcdef"[bytes[i] & 15];
-    }
-}
-
 static bool make_nonce(char out[HS_CHANNEL_NONCE_LEN])
 {
     uint8_t bytes[HS_CHANNEL_NONCE_LEN / 2];
     if (getrandom(bytes, sizeof(bytes), GRND_NONBLOCK) != (ssize_t)sizeof(bytes))
         return false;
-    put_hex(bytes, sizeof(bytes), out);
+    hs_hex_encode(bytes, sizeof(bytes), out);
     return true;
 }
 
@@ -59,7 +51,7 @@ static bool sign(const struct hs_channel *ch, const char *key, const struct mess
     if (HMAC(EVP_sha256(), key, (int)strlen(key), (const uint8_t *)&in,
              sizeof(in) - sizeof(in.text) + m->text.n, mac, NULL) == NULL)
         return false;
-    put_hex(mac, sizeof(mac), out);
+    hs_hex_encode(mac, sizeof(mac), out);
     return true;
 }
 

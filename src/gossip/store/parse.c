@@ -30,7 +30,7 @@ static struct hs_topo_stream stream_of(const char *text)
     uint64_t v[4];
     for (int i = 0; i < 4; i++) {
         size_t n = strcspn(text, ",");
-        if (!nodesconf_number(text, n, UINT64_MAX, &v[i]))
+        if (!hs_number_parse(text, n, UINT64_MAX, &v[i]))
             return (struct hs_topo_stream){0};
         text += n + (text[n] == ',');
     }
@@ -68,7 +68,7 @@ static bool vars_line(struct nodesconf *p, int args_n)
             if (used + name->n + value->n + 3 <= sizeof(kept))
                 snprintf(kept + used, sizeof(kept) - used, " %s %s", name->p, value->p);
         }
-        if (into != NULL && !nodesconf_number(value->p, value->n, UINT64_MAX, into)) {
+        if (into != NULL && !hs_number_parse(value->p, value->n, UINT64_MAX, into)) {
             return nodesconf_refuse(p, "'%.*s' is not an epoch", nodesconf_clip(value->n),
                                     value->p);
         }

@@ -18,7 +18,7 @@ enum { ADDRESS_MAX = 1200 }; /* the longest legal field has about 1,000 bytes */
 static bool port_value(const char *text, uint16_t *port)
 {
     uint64_t v;
-    if (!nodesconf_number(text, strlen(text), UINT16_MAX, &v))
+    if (!hs_number_parse(text, strlen(text), UINT16_MAX, &v))
         return false;
     *port = (uint16_t)v;
     return true;

@@ -1,4 +1,4 @@
-/* parse_field.c - what every part of the parser needs: a refusal, a number, a node by its id. */
+/* parse_field.c - what every part of the parser needs: a refusal, and a node by its id. */
 #include "store_int.h"
 
 #include <stdarg.h>
@@ -16,21 +16,6 @@ bool nodesconf_refuse(struct nodesconf *p, const char *fmt, ...)
             *c = '?'; /* it goes to a log and a terminal */
     p->err->line = p->line;
     return false;
-}
-
-bool nodesconf_number(const char *p, size_t n, uint64_t max, uint64_t *out)
-{
-    uint64_t v = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (p[i] < '0' || p[i] > '9')
-            return false;
-        uint64_t digit = (uint64_t)(p[i] - '0');
-        if (v > (max - digit) / 10)
-            return false;
-        v = v * 10 + digit;
-    }
-    *out = v;
-    return n > 0;
 }
 
 uint16_t nodesconf_node(struct nodesconf *p, const struct hs_arg *id, const char *what)

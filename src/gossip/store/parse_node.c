@@ -69,7 +69,7 @@ static bool time_field(struct nodesconf *p, const struct hs_arg *arg, const char
 {
     uint64_t v;
     size_t sign_n = arg->n > 0 && arg->p[0] == '-';
-    if (!nodesconf_number(arg->p + sign_n, arg->n - sign_n, INT64_MAX, &v)) {
+    if (!hs_number_parse(arg->p + sign_n, arg->n - sign_n, INT64_MAX, &v)) {
         return nodesconf_refuse(p, "%s '%.*s' is not a time in milliseconds", what,
                                 nodesconf_clip(arg->n), arg->p);
     }
@@ -80,7 +80,7 @@ static bool time_field(struct nodesconf *p, const struct hs_arg *arg, const char
 static bool slot_number(struct nodesconf *p, const char *text, size_t n, uint16_t *slot)
 {
     uint64_t v;
-    if (!nodesconf_number(text, n, HS_SLOTS - 1, &v))
+    if (!hs_number_parse(text, n, HS_SLOTS - 1, &v))
         return nodesconf_refuse(p, "'%.*s' is not a slot (0 to 16383)", nodesconf_clip(n), text);
     *slot = (uint16_t)v;
     return true;
@@ -186,7 +186,7 @@ bool nodesconf_node_line(struct nodesconf *p, int args_n)
         !time_field(p, &args[4], "ping-sent", &node->ping_sent_ms) ||
         !time_field(p, &args[5], "pong-received", &node->pong_received_ms))
         return false;
-    if (!nodesconf_number(args[6].p, args[6].n, UINT64_MAX, &node->config_epoch))
+    if (!hs_number_parse(args[6].p, args[6].n, UINT64_MAX, &node->config_epoch))
         return nodesconf_refuse(p, "'%.*s' is not an epoch", nodesconf_clip(args[6].n), args[6].p);
     return link_field(p, &args[7]) && slot_items(p, args_n, ix);
 }

@@ -58,8 +58,6 @@ static inline int nodesconf_clip(size_t n)
     return n > 60 ? 60 : (int)n;
 }
 
-/* A decimal number that fills the whole argument and is at most max. */
-bool nodesconf_number(const char *p, size_t n, uint64_t max, uint64_t *out);
 /* One line that is neither blank nor vars. */
 bool nodesconf_node_line(struct nodesconf *p, int args_n);
 /* ip:port[@cport][,hostname[,name=value...]] into node. */

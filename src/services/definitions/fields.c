@@ -28,13 +28,11 @@ const char *hs_fields_get(struct hs_fields f, const char *prefix, const char *ot
 
 static int64_t read_number(struct hs_fields f, const char *prefix, int64_t otherwise, int64_t max)
 {
-    const char *text = hs_fields_next(&f, prefix), *p = text;
-    int64_t value = 0;
+    const char *text = hs_fields_next(&f, prefix);
+    int64_t value;
     if (text == NULL)
         return otherwise;
-    for (; *p >= '0' && *p <= '9' && value <= max; p++)
-        value = value * 10 + (*p - '0');
-    return p == text || *p != '\0' || value > max ? -1 : value;
+    return hs_number_shift(&text, max, &value) && *text == '\0' ? value : -1;
 }
 
 int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwise)

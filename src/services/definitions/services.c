@@ -32,14 +32,11 @@ bool hs_services_is_name(const char *name)
 /* Also consumes the character `end`, which must follow the digits. */
 static bool read_number(const char **at, uint32_t max, char end, uint16_t *out)
 {
-    const char *p = *at;
-    uint32_t value = 0;
-    for (; *p >= '0' && *p <= '9' && value <= max; p++)
-        value = value * 10 + (uint32_t)(*p - '0');
-    if (p == *at || *p != end || value > max)
+    int64_t value;
+    if (!hs_number_shift(at, max, &value) || **at != end)
         return false;
     *out = (uint16_t)value;
-    *at = p + 1;
+    ++*at;
     return true;
 }
 

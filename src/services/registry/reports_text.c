@@ -50,13 +50,9 @@ size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, 
 static bool read_number(const char **p, size_t digits_max, char after, uint64_t *value)
 {
     size_t n = strspn(*p, "0123456789");
-    if (n == 0 || n > digits_max || (*p)[n] != after)
+    if (n > digits_max || (*p)[n] != after || !hs_number_parse(*p, n, UINT64_MAX, value))
         return false;
-    for (*value = 0; n > 0; n--)
-        if (__builtin_mul_overflow(*value, 10, value) ||
-            __builtin_add_overflow(*value, *(*p)++ - '0', value))
-            return false;
-    (*p)++;
+    *p += n + 1;
     return true;
 }
 

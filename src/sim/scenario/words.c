@@ -21,23 +21,12 @@ void words_split(const char *text, struct words *w)
         w->w[k] = "";
 }
 
-/* Digits, and what follows them. */
-static const char *digits(const char *word, int64_t *n)
-{
-    *n = 0;
-    while (*word >= '0' && *word <= '9' && *n < INT64_MAX / 100)
-        *n = *n * 10 + (*word++ - '0');
-    return word;
-}
-
 bool words_number(const char *word, int64_t *n)
 {
     bool negative = word[0] == '-';
-    const char *end;
 
     word += negative;
-    end = digits(word, n);
-    if (end == word || *end != '\0')
+    if (!hs_number_shift(&word, INT64_MAX / 100 * 10 - 1, n) || *word != '\0')
         return false;
     *n = negative ? -*n : *n;
     return true;

@@ -5,6 +5,8 @@
  */
 #include "sim_int.h"
 
+#include <arpa/inet.h>
+
 enum {
     DELAY_US = 150,  /* the least one-way delay in a data centre */
     JITTER_US = 350, /* the largest random addition */
@@ -23,16 +25,11 @@ void addr_text(uint32_t addr, char ip[HS_IP_LEN])
 
 uint32_t addr_of_text(const char *ip)
 {
-    uint32_t part[4] = {0}, k = 0;
+    struct in_addr a;
 
-    for (; *ip != '\0' && k < 4; ip++)
-        if (*ip == '.')
-            k++;
-        else if (*ip >= '0' && *ip <= '9')
-            part[k] = part[k] * 10 + (uint32_t)(*ip - '0');
-        else
-            return HS_NIL;
-    return part[0] != 10 || k != 3 ? HS_NIL : (part[1] << 16 | part[2] << 8 | part[3]) - 1;
+    if (inet_pton(AF_INET, ip, &a) != 1 || ntohl(a.s_addr) >> 24 != 10)
+        return HS_NIL;
+    return (ntohl(a.s_addr) & 0xffffff) - 1;
 }
 
 uint32_t addr_new(struct hs_sim *s, uint32_t node)

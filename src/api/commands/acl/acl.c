@@ -1,8 +1,6 @@
 /* acl.c - ACL, as far as it shows: users, their rules, and what these allow. */
 #include "commands_int.h"
 
-#include <sys/random.h>
-
 void commands_acl_whoami(struct call *c)
 {
     hs_resp_bulk_str(c->out, c->s->user);
@@ -165,9 +163,8 @@ void commands_acl_dryrun(struct call *c)
 
 void commands_acl_genpass(struct call *c)
 {
-    enum { BITS_MAX = 4096, BYTES_MAX = BITS_MAX / 8 };
-    uint8_t bytes[BYTES_MAX];
-    char text[2 * BYTES_MAX + 1];
+    enum { BITS_MAX = 4096 };
+    char text[BITS_MAX / 4];
     int64_t bits = 256;
     if (c->argc > 3) {
         commands_sub_syntax(c);
@@ -179,11 +176,9 @@ void commands_acl_genpass(struct call *c)
         return;
     }
     size_t digits = (size_t)(bits + 3) / 4;
-    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
+    if (!hs_hex_random(text, digits)) {
         commands_error(c->s, "ERR cannot get random bytes from the kernel; try again");
         return;
     }
-    for (size_t i = 0; 2 * i < digits; i++)
-        snprintf(text + 2 * i, 3, "%02x", bytes[i]);
     hs_resp_bulk(c->out, text, digits);
 }

@@ -7,7 +7,6 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/random.h>
 
 /* What the owner said, as an error; text is the argument in question. */
 static void put_verdict(struct session *s, const struct commands_request *r)
@@ -237,18 +236,6 @@ void commands_cluster_failover(struct call *c)
         r->base.cmd.failover = how;
 }
 
-static bool random_id(char id[HS_ID_LEN])
-{
-    uint8_t bytes[HS_ID_LEN / 2];
-    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes))
-        return false;
-    for (size_t i = 0; i < sizeof(bytes); i++) {
-        id[2 * i] = "0123456789abcdef"[bytes[i] >> 4];
-        id[2 * i + 1] = "0123456789abcdef"[bytes[i] & 15];
-    }
-    return true;
-}
-
 void commands_cluster_reset(struct call *c)
 {
     bool hard = c->argc == 3 && commands_arg_is(&c->argv[2], "hard");
@@ -262,7 +249,7 @@ void commands_cluster_reset(struct call *c)
     }
     struct hs_node_id id;
     char shard_id[HS_ID_LEN];
-    if (!random_id(id.hex) || !random_id(shard_id)) {
+    if (!hs_hex_random(id.hex, HS_ID_LEN) || !hs_hex_random(shard_id, HS_ID_LEN)) {
         commands_error(c->s, "ERR cannot get random bytes for a new node ID");
         return;
     }

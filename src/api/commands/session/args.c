@@ -17,15 +17,9 @@ bool commands_arg_int(const struct hs_arg *a, int64_t *v)
     if (i == a->n || (a->p[i] == '0' && a->n > 1))
         return false;
     uint64_t limit = negative ? (uint64_t)INT64_MAX + 1 : (uint64_t)INT64_MAX;
-    uint64_t value = 0;
-    for (; i < a->n; i++) {
-        if (a->p[i] < '0' || a->p[i] > '9')
-            return false;
-        uint64_t digit = (uint64_t)(a->p[i] - '0');
-        if (value > (limit - digit) / 10)
-            return false;
-        value = value * 10 + digit;
-    }
+    uint64_t value;
+    if (!hs_number_parse(a->p + i, a->n - i, limit, &value))
+        return false;
     *v = negative ? (int64_t)(0 - value) : (int64_t)value;
     return true;
 }

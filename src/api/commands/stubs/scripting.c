@@ -18,11 +18,10 @@ void commands_script_exists(struct call *c)
 void commands_script_load(struct call *c)
 {
     unsigned char digest[SHA_DIGEST_LENGTH];
-    char name[2 * SHA_DIGEST_LENGTH + 1];
+    char name[2 * SHA_DIGEST_LENGTH];
     SHA1((const unsigned char *)c->argv[2].p, c->argv[2].n, digest);
-    for (size_t i = 0; i < sizeof(digest); i++)
-        snprintf(name + 2 * i, 3, "%02x", digest[i]);
-    hs_resp_bulk_str(c->out, name);
+    hs_hex_encode(digest, sizeof(digest), name);
+    hs_resp_bulk(c->out, name, sizeof(name));
 }
 
 void commands_script_flush(struct call *c)
