@@ -71,6 +71,21 @@ typedef uint32_t hs_ix;
 /* The length of the UTF-8 character at s; 0 if it is invalid or longer than n bytes. */
 size_t hs_utf8_len(const char *s, size_t n);
 
+/* Whether each of the n bytes at s is an ASCII letter, a digit or one of `others`. Inline and
+ * without libc, for the pure modules. */
+static inline bool hs_is_made_of(const char *s, size_t n, const char *others)
+{
+    for (; n > 0; s++, n--) {
+        bool fits =
+            (*s >= '0' && *s <= '9') || (*s >= 'a' && *s <= 'z') || (*s >= 'A' && *s <= 'Z');
+        for (const char *other = others; !fits && *other != '\0'; other++)
+            fits = *other == *s;
+        if (!fits)
+            return false;
+    }
+    return true;
+}
+
 /* ---- Escaping untrusted text. These functions are pure. ---- */
 
 /* The length of the character at s, or 0 if a terminal or a log must not show it: invalid UTF-8,

@@ -82,8 +82,7 @@ void hs_json_print(FILE *f, const char *s, size_t n)
 
 static bool is_plain(char c)
 {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           strchr("-._:@/+,[]", c) != NULL;
+    return hs_is_made_of(&c, 1, "-._:@/+,[]");
 }
 
 size_t hs_percent_encode(const char *text, char *out, size_t size)

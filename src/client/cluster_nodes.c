@@ -36,13 +36,7 @@ static uint16_t flags_of(struct hs_arg words)
 
 static void host(struct hs_arg text, char *out, size_t out_n)
 {
-    size_t n = text.n < out_n ? text.n : 0;
-    for (size_t i = 0; i < n; i++) {
-        char c = text.p[i];
-        bool is_alnum = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-        if (!is_alnum && c != '.' && c != ':' && c != '-' && c != '_' && c != '%')
-            n = 0;
-    }
+    size_t n = text.n < out_n && hs_is_made_of(text.p, text.n, ".:-_%") ? text.n : 0;
     memcpy(out, text.p, n);
     out[n] = '\0';
 }

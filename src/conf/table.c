@@ -96,22 +96,11 @@ static const struct conf_word zone_bbrs[] = {
     {NULL, 0},
 };
 
-static bool made_of(const char *text, const char *others)
-{
-    for (; *text != '\0'; text++) {
-        bool alnum = (*text >= '0' && *text <= '9') || (*text >= 'a' && *text <= 'z') ||
-                     (*text >= 'A' && *text <= 'Z');
-        if (!alnum && strchr(others, *text) == NULL)
-            return false;
-    }
-    return true;
-}
-
 static const char *hostname(const char *text)
 {
     if (strlen(text) >= sizeof(((struct hs_conf *)0)->announce_hostname))
         return "Hostnames must be less than 256 characters";
-    return made_of(text, "-.")
+    return hs_is_made_of(text, strlen(text), "-.")
                ? NULL
                : "Hostnames may only contain alphanumeric characters, hyphens or dots";
 }
@@ -131,12 +120,14 @@ static const char *nodename(const char *text)
 
 static const char *cluster_name(const char *text)
 {
-    return made_of(text, "-_.") ? NULL : "a name may only contain letters, digits and '-_.'";
+    return hs_is_made_of(text, strlen(text), "-_.")
+               ? NULL
+               : "a name may only contain letters, digits and '-_.'";
 }
 
 static const char *address(const char *text)
 {
-    return made_of(text, "-.:_%") ? NULL : "argument must be an address";
+    return hs_is_made_of(text, strlen(text), "-.:_%") ? NULL : "argument must be an address";
 }
 
 static const char *numeric(const char *text)

@@ -6,18 +6,12 @@
 
 _Static_assert(HS_PROBLEM_CODE_SIZE == HS_RELEASE_SIZE, "a word has one size");
 
-static bool is_plain(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' ||
-           c == '+' || c == '-' || c == '~';
-}
-
 bool hs_self_report_next(const char **problems, char code[HS_PROBLEM_CODE_SIZE])
 {
     const char *p = *problems;
     size_t n = 0;
 
-    while (is_plain(p[n]))
+    while (hs_is_made_of(p + n, 1, ".+-~"))
         n++;
     if (n == 0 || n >= HS_PROBLEM_CODE_SIZE || (p[n] != ' ' && p[n] != '\0')) {
         *problems = "";

@@ -27,13 +27,7 @@ const char *hs_tags_err_text(enum hs_tags_err err)
 
 static bool is_key(const char *p, size_t n)
 {
-    for (size_t i = 0; i < n; i++) {
-        bool is_alnum = (p[i] >= '0' && p[i] <= '9') || (p[i] >= 'a' && p[i] <= 'z') ||
-                        (p[i] >= 'A' && p[i] <= 'Z');
-        if (!is_alnum && (p[i] == '\0' || strchr("-_.:/", p[i]) == NULL))
-            return false;
-    }
-    return n > 0;
+    return n > 0 && hs_is_made_of(p, n, "-_.:/");
 }
 
 static int compare_key(const struct hs_tag *tag, const char *key, size_t key_n)

@@ -62,19 +62,11 @@ void hs_wire_ip(const uint8_t src[HS_IP_LEN], char dst[HS_IP_LEN])
     memset(dst + n, 0, HS_IP_LEN - n);
 }
 
-static bool is_alnum(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 bool hs_wire_hostname_valid(const char *text)
 {
     size_t n = wire_text_len(text, HS_HOSTNAME_MAX + 1);
 
-    for (size_t i = 0; i < n; i++)
-        if (!is_alnum(text[i]) && text[i] != '.' && text[i] != '-')
-            return false;
-    return n > 0 && n <= HS_HOSTNAME_MAX;
+    return n > 0 && n <= HS_HOSTNAME_MAX && hs_is_made_of(text, n, ".-");
 }
 
 /* Accepts 1 to HS_HOSTNAME_MAX bytes of printable text without spaces or any of `refused`. */

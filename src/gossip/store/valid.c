@@ -4,23 +4,9 @@
 
 #include <string.h>
 
-static bool alnum(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-static bool all_alnum_or(const char *text, const char *others, size_t max)
-{
-    size_t n = strlen(text);
-    for (size_t i = 0; i < n; i++)
-        if (!alnum(text[i]) && strchr(others, text[i]) == NULL)
-            return false;
-    return n <= max;
-}
-
 bool nodesconf_hostname_valid(const char *text)
 {
-    return all_alnum_or(text, "-.", HS_HOSTNAME_MAX);
+    return text[0] == '\0' || hs_wire_hostname_valid(text);
 }
 
 /* Stock refuses the punctuation below (Valkey 8 allows the colon). The line is
@@ -48,5 +34,5 @@ bool nodesconf_word_valid(const char *text)
 /* Numeric, or a name: stock servers accept one in cluster-announce-ip. */
 bool nodesconf_address_valid(const char *text)
 {
-    return all_alnum_or(text, "-.:_%", HS_IP_LEN - 1);
+    return strlen(text) < HS_IP_LEN && hs_is_made_of(text, strlen(text), "-.:_%");
 }
