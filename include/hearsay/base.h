@@ -47,6 +47,13 @@ static inline int64_t hs_max(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
+/* Ascending order, for qsort(). */
+static inline int hs_compare_int64(const void *left, const void *right)
+{
+    int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
+    return (a > b) - (a < b);
+}
+
 /* Both clocks, sampled together once per batch of work. */
 struct hs_now {
     hs_mono mono;
@@ -130,6 +137,8 @@ enum {
     HS_PASSWORD_LEN = 4096,
     HS_ENDPOINT_TEXT_LEN = HS_ENDPOINT_HOST_LEN + 8
 };
+
+enum { HS_BUS_PORT_OFFSET = 10000 }; /* from a client port to its default bus port */
 
 /* A server's address. */
 struct hs_endpoint {
@@ -280,6 +289,9 @@ void hs_log_set_role(char role);
  * gets its own process group, default signal handling, no inherited descriptors, and only PATH in
  * its environment. Its standard streams are /dev/null, but output goes to `out` unless -1. */
 int hs_spawn(pid_t *pid, int out, const char *const argv[]);
+
+/* Whether a numeric address is "0.0.0.0" or "::" in any spelling. The empty text counts too. */
+bool hs_address_is_wildcard(const char *ip);
 
 struct sockaddr_in6;
 /* Parses a numeric IPv4 or IPv6 address, with an optional scope (fe80::1%eth0). Returns the length

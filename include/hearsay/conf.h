@@ -399,7 +399,7 @@ static inline const char *hs_conf_datacenter(const struct hs_conf *c)
 static inline uint16_t hs_conf_bus_port(const struct hs_conf *c)
 {
     uint16_t base = c->tls_cluster ? c->tls_port : c->port;
-    return c->cluster_port != 0 ? c->cluster_port : (uint16_t)(base + 10000);
+    return c->cluster_port != 0 ? c->cluster_port : (uint16_t)(base + HS_BUS_PORT_OFFSET);
 }
 
 /* Whether this node never has slots, a master or replicas. */

@@ -23,13 +23,6 @@
 
 /* ---- node IDs ---- */
 
-static inline uint64_t hs_prefilter_mix(uint64_t a, uint64_t b)
-{
-    __extension__ unsigned __int128 product = (unsigned __int128)a * b;
-
-    return (uint64_t)product ^ (uint64_t)(product >> 64);
-}
-
 static inline uint64_t hs_prefilter_word(const uint8_t *p)
 {
     uint64_t word;
@@ -45,10 +38,9 @@ static inline uint64_t hs_prefilter_id_hash(uint64_t seed, const uint8_t *id)
     uint64_t w[] = {hs_prefilter_word(id), hs_prefilter_word(id + 8), hs_prefilter_word(id + 16),
                     hs_prefilter_word(id + 24), hs_prefilter_word(id + 32)};
 
-    return hs_prefilter_mix(hs_prefilter_mix(w[0] ^ seed, w[1] ^ UINT64_C(0xd6e8feb86659fd93)) ^
-                                w[4],
-                            hs_prefilter_mix(w[2] ^ seed, w[3] ^ UINT64_C(0xe7037ed1a0b428db)) ^
-                                UINT64_C(0x8ebc6af09c88c6e3));
+    return hs_wire_fold(hs_wire_fold(w[0] ^ seed, w[1] ^ UINT64_C(0xd6e8feb86659fd93)) ^ w[4],
+                        hs_wire_fold(w[2] ^ seed, w[3] ^ UINT64_C(0xe7037ed1a0b428db)) ^
+                            UINT64_C(0x8ebc6af09c88c6e3));
 }
 
 /* ---- the published table ---- */

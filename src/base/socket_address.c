@@ -43,6 +43,11 @@ uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *o
     return 0;
 }
 
+bool hs_address_is_wildcard(const char *ip)
+{
+    return ip[strspn(ip, "0.:")] == '\0';
+}
+
 void hs_socket_avoid_temporary(int fd, int family)
 {
     int preference = IPV6_PREFER_SRC_PUBLIC;

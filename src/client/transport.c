@@ -1,5 +1,6 @@
 /* transport.c - connects to a server, and moves bytes in both directions. */
 #include "hearsay/transport.h"
+#include "hearsay/tcp_sample.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -141,9 +142,8 @@ uint16_t hs_transport_source_port(const struct hs_transport *c)
 
 bool hs_transport_is_acknowledged(const struct hs_transport *c)
 {
-    struct tcp_info info;
-    socklen_t len = sizeof(info);
-    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 && info.tcpi_unacked == 0;
+    struct hs_tcp_sample tcp = hs_tcp_sample_of(c->fd);
+    return tcp.is_valid && tcp.unacked_n == 0;
 }
 
 void hs_transport_put(struct hs_transport *c, const void *p, size_t n)

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 enum {
-    BUS_PORT_OFFSET = 10000,
     /* The protocol's clock ticks every 100 ms: below that a node is suspected
      * before the next ping can leave. */
     NODE_TIMEOUT_MIN_MS = 100,
@@ -62,12 +61,12 @@ static int check_bus_port(const struct hs_conf *c, const struct complaint *to)
                         base_name, c->tls_cluster ? "tls-port, or " : "",
                         c->tls_port != 0 ? ", or tls-cluster yes" : "");
     }
-    if (c->cluster_port == 0 && base > UINT16_MAX - BUS_PORT_OFFSET) {
+    if (c->cluster_port == 0 && base > UINT16_MAX - HS_BUS_PORT_OFFSET) {
         return complain(to, base_name,
                         "%s %u: the bus port would be %u, above 65535; set cluster-port or "
                         "use a port up to %d",
-                        base_name, base, base + (unsigned)BUS_PORT_OFFSET,
-                        UINT16_MAX - BUS_PORT_OFFSET);
+                        base_name, base, base + (unsigned)HS_BUS_PORT_OFFSET,
+                        UINT16_MAX - HS_BUS_PORT_OFFSET);
     }
     unsigned bus = hs_conf_bus_port(c);
     const char *name = c->cluster_port != 0 ? "cluster-port" : base_name;
@@ -248,8 +247,7 @@ static int check_fleet(const struct hs_conf *c, const struct complaint *to)
     if (hs_conf_is_fleet(c) && c->cluster_name[0] == '\0')
         return complain(to, "cluster-name",
                         "cluster-name is empty, but a fleet needs a name; remove cluster-name");
-    if (hs_conf_is_fleet(c) && c->announce_ip[0] != '\0' &&
-        c->announce_ip[strspn(c->announce_ip, "0.:")] == '\0')
+    if (hs_conf_is_fleet(c) && c->announce_ip[0] != '\0' && hs_address_is_wildcard(c->announce_ip))
         return complain(to, "cluster-announce-ip",
                         "cluster-announce-ip %s is a wildcard, which no member can connect to; "
                         "remove it, and this member chooses its address",

@@ -53,6 +53,6 @@ const char *conf_dns_bind(const char *text)
 const char *hs_conf_lone_ip(const struct hs_conf *c)
 {
     const char *first = c->bind[0] + (c->bind[0][0] == '-');
-    bool is_specific = hs_wire_ip_valid(first) && first[strspn(first, "0.:")] != '\0';
+    bool is_specific = hs_wire_ip_valid(first) && !hs_address_is_wildcard(first);
     return is_specific ? first : "127.0.0.1";
 }

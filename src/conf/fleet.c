@@ -30,8 +30,6 @@ void conf_fleet_defaults(struct hs_conf *c, const char *fleet, const struct hs_c
  * change. */
 uint32_t hs_conf_name_hash(const struct hs_conf *c)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    for (const char *p = c->cluster_name; *p != '\0'; p++)
-        hash = (hash ^ (uint8_t)*p) * UINT64_C(0x100000001b3);
+    uint64_t hash = hs_hash(c->cluster_name, strlen(c->cluster_name));
     return c->cluster_name[0] == '\0' ? 0 : (uint32_t)(hash ^ hash >> 32) | 1;
 }

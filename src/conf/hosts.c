@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CLIENT_PORT = 6379, BUS_PORT_OFFSET = 10000 };
+enum { CLIENT_PORT = 6379 };
 
 static const char SEPARATORS[] = " \t,";
 
@@ -72,7 +72,7 @@ void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *b
         char text[HS_ENDPOINT_TEXT_LEN];
         hs_endpoint_text(hosts[i].name, hosts[i].port, text);
         hs_buffer_printf(&out, "%s%s", i == 0 ? "" : " ", text);
-        if (hosts[i].bus_port != 0 && hosts[i].bus_port != hosts[i].port + BUS_PORT_OFFSET)
+        if (hosts[i].bus_port != 0 && hosts[i].bus_port != hosts[i].port + HS_BUS_PORT_OFFSET)
             hs_buffer_printf(&out, "@%" PRIu16, hosts[i].bus_port);
     }
 }

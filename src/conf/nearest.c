@@ -21,11 +21,6 @@ struct search {
     uint32_t least;
 };
 
-static uint32_t less(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Some names have '_' for '-'. */
 static bool differ(char a, char b)
 {
@@ -45,9 +40,9 @@ static uint32_t distance(const char *a, const char *b)
         row[0] = i;
         for (uint32_t j = 1; j <= b_n; j++) {
             bool is_same = !differ(a[i - 1], b[j - 1]);
-            row[j] = less(less(row[j - 1], above[j]) + 1, above[j - 1] + !is_same);
+            row[j] = (uint32_t)hs_min(hs_min(row[j - 1], above[j]) + 1, above[j - 1] + !is_same);
             if (i > 1 && j > 1 && !differ(a[i - 1], b[j - 2]) && !differ(a[i - 2], b[j - 1]))
-                row[j] = less(row[j], above_that[j - 2] + 1);
+                row[j] = (uint32_t)hs_min(row[j], above_that[j - 2] + 1);
         }
     }
     return rows[a_n % 3][b_n];

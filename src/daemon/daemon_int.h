@@ -311,9 +311,7 @@ int daemon_join_start(struct daemon *d, uint32_t reader);
 void daemon_join_stop(struct daemon *d);
 /* Refuses `monitor` with the nodes.conf of a cluster member. Returns an exit code. */
 int daemon_join_check(const struct daemon *d);
-/* own_address.c: whether an address of `bind` stands for all addresses of its family. */
-bool daemon_is_wildcard(const char *ip);
-/* The source address of connections on the bus, or "" for any. */
+/* own_address.c: the source address of connections on the bus, or "" for any. */
 const char *daemon_source_address(const struct daemon *d);
 /* For a node without `join` that needs other nodes. */
 void daemon_join_warn(const struct daemon *d);

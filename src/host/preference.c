@@ -13,25 +13,17 @@
  */
 #include "host_int.h"
 
+#include "hearsay/lookup.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 enum { IPV4_BITS = 32, IPV6_BITS = 128, IPV6_NETWORK_BITS = 64 };
 
-static bool is_ipv6(const char *ip)
-{
-    return strchr(ip, ':') != NULL;
-}
-
-static bool is_wildcard(const char *ip)
-{
-    return ip[strspn(ip, "0.:")] == '\0';
-}
-
 static bool is_single(const struct hs_host_address *a)
 {
-    return a->prefix_n == (is_ipv6(a->ip) ? IPV6_BITS : IPV4_BITS);
+    return a->prefix_n == (hs_lookup_is_ipv6(a->ip) ? IPV6_BITS : IPV4_BITS);
 }
 
 const struct hs_host_address *host_find(const struct hs_host_addresses *host, const char *ip)
@@ -53,7 +45,7 @@ bool host_has_usable_address(const struct hs_host_facts *f)
 static bool shares_prefix(const char *a, const char *b, unsigned bits_n)
 {
     uint8_t x[sizeof(struct in6_addr)], y[sizeof(x)];
-    int family = is_ipv6(a) ? AF_INET6 : AF_INET;
+    int family = hs_lookup_is_ipv6(a) ? AF_INET6 : AF_INET;
     if (inet_pton(family, a, x) != 1 || inet_pton(family, b, y) != 1)
         return false;
     unsigned whole_n = bits_n / 8, rest_n = bits_n % 8;
@@ -69,7 +61,7 @@ static bool can_stand_for(const struct hs_host_address *a, const struct hs_host_
     if (a->interface != other->interface)
         return reach == HOST_ANY_INTERFACE && is_single(other) &&
                shares_prefix(a->ip, other->ip, a->prefix_n);
-    bool is_assigned_alone = is_ipv6(a->ip) && is_single(a);
+    bool is_assigned_alone = hs_lookup_is_ipv6(a->ip) && is_single(a);
     return shares_prefix(a->ip, other->ip, is_assigned_alone ? IPV6_NETWORK_BITS : a->prefix_n);
 }
 
@@ -100,7 +92,8 @@ const char *host_stable(const struct hs_host_memory *m, const struct hs_host_add
 static bool is_bound(const struct hs_host_facts *f, const char *ip, bool by_wildcard)
 {
     for (uint32_t i = 0; i < f->bound_n; i++)
-        if (by_wildcard ? is_wildcard(f->bound[i]) && is_ipv6(f->bound[i]) == is_ipv6(ip)
+        if (by_wildcard ? hs_address_is_wildcard(f->bound[i]) &&
+                              hs_lookup_is_ipv6(f->bound[i]) == hs_lookup_is_ipv6(ip)
                         : strcmp(f->bound[i], ip) == 0)
             return true;
     return false;
@@ -147,10 +140,11 @@ struct candidate {
 /* 0 for an address that other hosts cannot use. */
 static int rank(const struct candidate *c)
 {
-    if (is_wildcard(c->ip) || !hs_wire_ip_valid(c->ip) || strncmp(c->ip, "fe80:", 5) == 0)
+    if (hs_address_is_wildcard(c->ip) || !hs_wire_ip_valid(c->ip) ||
+        strncmp(c->ip, "fe80:", 5) == 0)
         return 0;
     return 1 + 16 * !hs_wire_ip_is_loopback(c->ip) + 8 * (c->source == HS_ADDRESS_BOUND) +
-           4 * !c->is_virtual + 2 * !is_ipv6(c->ip) + c->is_source;
+           4 * !c->is_virtual + 2 * !hs_lookup_is_ipv6(c->ip) + c->is_source;
 }
 
 /* Among equals, the first address wins. */

@@ -26,13 +26,6 @@ static int by_text(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-static int by_value(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Each round has other names, so that the processor cannot learn the branches. */
 static void sort_names(uint32_t round)
 {
@@ -75,7 +68,7 @@ static struct hs_conf_speed measure(int fd)
         sort_names(ROUNDS + round);
         warm_ns = hs_min(warm_ns, hs_clock_cpu_ns() - woken_ns);
     }
-    qsort(cold_ns, ROUNDS, sizeof(*cold_ns), by_value);
+    qsort(cold_ns, ROUNDS, sizeof(*cold_ns), hs_compare_int64);
     for (uint32_t i = OUTLIERS; i < ROUNDS - OUTLIERS; i++)
         sum_ns += cold_ns[i];
     return (struct hs_conf_speed){.cold_us = (double)sum_ns / (ROUNDS - 2 * OUTLIERS) / 1000,

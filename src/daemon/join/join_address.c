@@ -96,7 +96,7 @@ int64_t join_address_review(struct join *j, const struct join_address *a)
         .has_current = hs_address_is_local(a->ip),
     };
     for (uint32_t i = 0; i < d->bound_n; i++)
-        if (daemon_is_wildcard(d->bound_ips[i]) || hs_address_is_local(d->bound_ips[i]))
+        if (hs_address_is_wildcard(d->bound_ips[i]) || hs_address_is_local(d->bound_ips[i]))
             bound[f.bound_n++] = d->bound_ips[i];
     if (!read_host(j) && f.has_current)
         return AWAIT_MS;

@@ -151,10 +151,10 @@ static void explain_closed_bus(struct seed *s, const char *error, const char *no
     bool is_guess = note[0] != '\0';
     int n = snprintf(s->why, sizeof(s->why), "bus port %u%s%s%s: %.100s", (unsigned)s->cport,
                      is_guess ? " (assumed, because " : "", note, is_guess ? ")" : "", error);
-    if (is_guess && s->port > BUS_PORT_OFFSET && (size_t)n < sizeof(s->why))
+    if (is_guess && s->port > HS_BUS_PORT_OFFSET && (size_t)n < sizeof(s->why))
         snprintf(s->why + n, sizeof(s->why) - (size_t)n,
                  ". If %u is the bus port, give the client port instead, such as %u",
-                 (unsigned)s->port, (unsigned)(s->port - BUS_PORT_OFFSET));
+                 (unsigned)s->port, (unsigned)(s->port - HS_BUS_PORT_OFFSET));
 }
 
 /* The small packets of the TCP handshake have arrived, and the first large ones may not have. */

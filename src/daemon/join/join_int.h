@@ -11,7 +11,6 @@
 enum {
     JOIN_SEEDS_MAX = HS_SEEDS_MAX, /* addresses asked in one round; further ones take turns */
     JOIN_WHY_LEN = 400,
-    BUS_PORT_OFFSET = 10000,
     /* Ids are kept as hashes. Only the first so many of one seed count, which two views of one
      * cluster of any supported size still share with near certainty. */
     JOIN_IDS_MAX = 1024,

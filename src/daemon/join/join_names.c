@@ -56,9 +56,9 @@ static void add_seed(struct join *j, const struct hs_conf_host *host, const char
     *s = (struct seed){.name = host->name, .port = host->port, .verdict = JOIN_SILENT};
     snprintf(s->ip, sizeof(s->ip), "%s", ip);
     s->group = group;
-    s->cport = host->bus_port != 0 || host->port > UINT16_MAX - BUS_PORT_OFFSET
+    s->cport = host->bus_port != 0 || host->port > UINT16_MAX - HS_BUS_PORT_OFFSET
                    ? host->bus_port
-                   : (uint16_t)(host->port + BUS_PORT_OFFSET);
+                   : (uint16_t)(host->port + HS_BUS_PORT_OFFSET);
 }
 
 static uint32_t addresses_n(const struct join *j, uint32_t group)

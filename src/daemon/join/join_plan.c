@@ -11,9 +11,7 @@
 
 void join_view_add(struct join_view *v, const void *id)
 {
-    uint64_t hash = 0;
-    for (size_t i = 0; i < HS_ID_LEN; i++)
-        hash = hash * 1000003 + ((const uint8_t *)id)[i];
+    uint64_t hash = hs_hash(id, HS_ID_LEN);
     for (uint32_t i = 0; i < v->ids_n; i++)
         if (v->ids[i] == hash)
             return;

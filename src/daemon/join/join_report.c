@@ -2,18 +2,17 @@
 #include "join_int.h"
 
 #include <stdio.h>
+#include <string.h>
 
 bool join_report(struct join_reports *r, enum hs_log_level level, const char *subject,
                  const char *text)
 {
     char line[HS_HOST_LEN + 2 * JOIN_WHY_LEN];
-    uint64_t hash = 0;
     bool is_new = true;
     snprintf(line, sizeof(line), "join %s: %s.", subject, text);
     if (level == HS_LOG_WARNING)
         snprintf(r->warning, sizeof(r->warning), "seed %.60s: %.300s", subject, text);
-    for (const char *p = line; *p != '\0'; p++)
-        hash = hash * 1000003 + (uint8_t)*p;
+    uint64_t hash = hs_hash(line, strlen(line));
     for (uint32_t i = 0; i < r->n && i < JOIN_REPORTS_MAX; i++)
         is_new = is_new && r->hashes[i] != hash;
     if (is_new)

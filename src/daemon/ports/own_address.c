@@ -1,17 +1,9 @@
 /* own_address.c - the source address of a fleet member's outgoing connections. */
 #include "daemon_int.h"
 
+#include "hearsay/lookup.h"
+
 #include <string.h>
-
-static bool is_ipv6(const char *ip)
-{
-    return strchr(ip, ':') != NULL;
-}
-
-bool daemon_is_wildcard(const char *ip)
-{
-    return ip[strspn(ip, "0.:")] == '\0';
-}
 
 /* With a wildcard, or with several network addresses of one family, the routes decide. */
 const char *daemon_source_address(const struct daemon *d)
@@ -23,9 +15,10 @@ const char *daemon_source_address(const struct daemon *d)
         const char *ip = d->bound_ips[i];
         bool is_network = !hs_wire_ip_is_loopback(ip);
         bool has_network = found[0] != '\0' && !hs_wire_ip_is_loopback(found);
-        if (daemon_is_wildcard(ip) || (is_network && has_network && is_ipv6(ip) == is_ipv6(found)))
+        if (hs_address_is_wildcard(ip) ||
+            (is_network && has_network && hs_lookup_is_ipv6(ip) == hs_lookup_is_ipv6(found)))
             return "";
-        if (found[0] == '\0' || (is_network && (!has_network || !is_ipv6(ip))))
+        if (found[0] == '\0' || (is_network && (!has_network || !hs_lookup_is_ipv6(ip))))
             found = ip;
     }
     return found;

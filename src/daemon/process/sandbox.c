@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <linux/landlock.h>
 #include <stdio.h>
@@ -55,13 +56,9 @@ static void allow_other(int ruleset, const char *path, uint64_t access)
 
 static void allow_around(int ruleset, const char *path)
 {
-    char dir[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-    if (slash == NULL)
-        snprintf(dir, sizeof(dir), ".");
-    else
-        snprintf(dir, sizeof(dir), "%.*s", slash == path ? 1 : (int)(slash - path), path);
-    allow_other(ruleset, dir, OWN_FILES);
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof(copy), "%s", path);
+    allow_other(ruleset, dirname(copy), OWN_FILES);
 }
 
 /* Where the file is, and where it really is if that is a link. */

@@ -22,13 +22,6 @@ static uint64_t load64(const uint8_t *p)
     return v;
 }
 
-static uint64_t mix(uint64_t a, uint64_t b)
-{
-    __extension__ unsigned __int128 product = (unsigned __int128)a * b;
-
-    return (uint64_t)product ^ (uint64_t)(product >> 64);
-}
-
 typedef uint64_t words2 __attribute__((vector_size(16)));
 
 static words2 load128(const uint8_t *p)
@@ -61,10 +54,11 @@ uint64_t hs_wire_slots_hash(const uint8_t slots[HS_SLOTS_BYTES])
         for (size_t i = 0; i < LANES; i++) {
             const uint8_t *p = slots + off + i * LANE_BYTES;
 
-            lane[i] = mix(load64(p) ^ lane[i], load64(p + 8) ^ (key[i] + off)) + lane[i];
+            lane[i] = hs_wire_fold(load64(p) ^ lane[i], load64(p + 8) ^ (key[i] + off)) + lane[i];
         }
     }
-    uint64_t h = mix(lane[0] ^ key[1], lane[1] ^ key[2]) ^ mix(lane[2] ^ key[3], lane[3] ^ key[0]);
+    uint64_t h = hs_wire_fold(lane[0] ^ key[1], lane[1] ^ key[2]) ^
+                 hs_wire_fold(lane[2] ^ key[3], lane[3] ^ key[0]);
 
     return h != 0 ? h : 1; /* 0 is reserved for frames without a bitmap */
 }

@@ -115,9 +115,9 @@ static bool bus_port(const char *text, struct hs_topo_node *node)
 {
     if (text != NULL)
         return port_value(text, &node->cport);
-    if (node->port > UINT16_MAX - 10000)
+    if (node->port > UINT16_MAX - HS_BUS_PORT_OFFSET)
         return false;
-    node->cport = (uint16_t)(node->port + 10000);
+    node->cport = (uint16_t)(node->port + HS_BUS_PORT_OFFSET);
     return true;
 }
 

@@ -175,13 +175,6 @@ void broadcasts_stopped(struct hs_sim *s, uint32_t i)
 
 /* ---- the figures ---- */
 
-static int compare(const void *left, const void *right)
-{
-    int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
-
-    return (a > b) - (a < b);
-}
-
 static void add_times(const struct hs_sim *s, struct hs_sim_broadcast *f)
 {
     const struct broadcasts *b = &s->broadcasts;
@@ -189,7 +182,7 @@ static void add_times(const struct hs_sim *s, struct hs_sim_broadcast *f)
 
     for (uint32_t k = 0; k < b->n; k++)
         us[k] = (b->v[k].missing_n > 0 ? s->now : b->v[k].reached_at) - b->v[k].published_at;
-    qsort(us, b->n, sizeof(us[0]), compare);
+    qsort(us, b->n, sizeof(us[0]), hs_compare_int64);
     int64_t p50_us = us[b->n / 2], p99_us = us[(b->n * 99 + 99) / 100 - 1];
 
     f->reach_p50_ms = (double)p50_us / MS;

@@ -225,13 +225,6 @@ void questions_ended(struct hs_sim *s, struct question *q, const struct hs_ask_r
 
 /* ---- expectations and figures ---- */
 
-static int compare_times(const void *left, const void *right)
-{
-    int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
-
-    return (a > b) - (a < b);
-}
-
 struct hs_sim_asks questions_figures(const struct hs_sim *s)
 {
     struct hs_sim_asks f = {0};
@@ -248,7 +241,7 @@ struct hs_sim_asks questions_figures(const struct hs_sim *s)
     }
     if (f.n == 0)
         return f;
-    qsort(us, f.n, sizeof(us[0]), compare_times);
+    qsort(us, f.n, sizeof(us[0]), hs_compare_int64);
     int64_t p50_us = us[f.n / 2];
 
     f.p50_ms = (double)p50_us / MS;

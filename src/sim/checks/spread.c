@@ -77,13 +77,6 @@ void spread_frame(struct hs_sim *s, uint32_t host, const struct hs_view *frame)
             note_record(s, host, &item);
 }
 
-static int compare(const void *left, const void *right)
-{
-    int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
-
-    return (a > b) - (a < b);
-}
-
 struct hs_sim_spread spread_of(const struct hs_sim *s, bool of_joins)
 {
     const struct spread *p = &s->spread;
@@ -95,6 +88,6 @@ struct hs_sim_spread spread_of(const struct hs_sim *s, bool of_joins)
             us[n++] = p->news[i].known_at - p->news[i].written_at;
     if (n == 0)
         return (struct hs_sim_spread){0};
-    qsort(us, n, sizeof(us[0]), compare);
+    qsort(us, n, sizeof(us[0]), hs_compare_int64);
     return (struct hs_sim_spread){n, us[n / 2] / MS, us[(n * 99 + 99) / 100 - 1] / MS};
 }

@@ -99,11 +99,6 @@ static bool is_switch(const struct hs_events *w, const struct look *k, const str
     return (followed || follows) && (m->to->flags & HS_NODE_SLAVE) == 0;
 }
 
-static int64_t newer(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* What the slots had before: as of the new view, if it is still a member. */
 static const struct hs_topo_node *old_master(const struct hs_events *w, const struct look *k,
                                              const struct move *m)
@@ -121,7 +116,7 @@ static int64_t ended_ms(const struct hs_events *w, const struct look *k,
     for (uint32_t i = 0; i < EVENTS_ENDED_MAX && i < w->ended_n; i++)
         if (w->ended[i].at_ms < k->new->taken_ms &&
             memcmp(&w->ended[i].id, &old->id, sizeof(old->id)) == 0)
-            at_ms = newer(at_ms, w->ended[i].at_ms);
+            at_ms = hs_max(at_ms, w->ended[i].at_ms);
     return at_ms;
 }
 
@@ -135,7 +130,7 @@ static int64_t last_sign_ms(const struct hs_events *w, const struct look *k,
         return old->ping_sent_ms != 0 ? old->ping_sent_ms : old->pong_received_ms;
     if (old->mesh != HS_TOPO_FULL_MESH)
         return hs_topo_last_alive_ms(old);
-    return newer(newer(old->heard_to_ms, old->heard_from_ms), ended_ms(w, k, old));
+    return hs_max(hs_max(old->heard_to_ms, old->heard_from_ms), ended_ms(w, k, old));
 }
 
 static bool is_running(const struct look *k, const struct hs_topo_node *n)
@@ -154,18 +149,18 @@ static int64_t outage_ms(struct hs_events *w, const struct look *k, const struct
     if (crash.first_sign_ms != 0 &&
         (!is_running(k, old) || now - crash.first_sign_ms < k->timeout_ms))
         return crash.replaced_after_ms >= 0 ? crash.replaced_after_ms
-                                            : newer(0, now - crash.first_sign_ms);
+                                            : hs_max(0, now - crash.first_sign_ms);
     if (is_running(k, old))
         return 0;
     int64_t last = last_sign_ms(w, k, old);
-    return last != 0 ? newer(0, now - last) : -1;
+    return last != 0 ? hs_max(0, now - last) : -1;
 }
 
 static void tell_gap(struct hs_events *w, struct line *l, const struct look *k,
                      const struct hs_topo_node *old, int64_t gap)
 {
     int64_t heard =
-        k->new->is_monitored ? old->pong_received_ms : newer(old->heard_to_ms, old->heard_from_ms);
+        k->new->is_monitored ? old->pong_received_ms : hs_max(old->heard_to_ms, old->heard_from_ms);
     if (old->mesh != HS_TOPO_FULL_MESH)
         heard = gap == 0 ? k->new->taken_ms : last_sign_ms(w, k, old);
     if (gap >= 0)
@@ -173,11 +168,11 @@ static void tell_gap(struct hs_events *w, struct line *l, const struct look *k,
     else
         line_text(l, "no_master_ms", "");
     if (heard != 0)
-        line_int(l, "silent_ms", newer(0, k->new->taken_ms - heard));
+        line_int(l, "silent_ms", hs_max(0, k->new->taken_ms - heard));
     else
         line_text(l, "silent_ms", "");
     EVENTS_COUNT(w, switches);
-    atomic_fetch_add_explicit(&w->counters[EVENTS_no_master_ms], (uint64_t)newer(0, gap),
+    atomic_fetch_add_explicit(&w->counters[EVENTS_no_master_ms], (uint64_t)hs_max(0, gap),
                               memory_order_relaxed);
 }
 

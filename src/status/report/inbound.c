@@ -20,7 +20,7 @@ static bool listens(const struct hs_status_conf *conf, const char *ip, bool is_o
 {
     for (uint32_t i = 0; i < *conf->bound_n; i++) {
         const char *bound = conf->bound_ips[i];
-        bool is_wildcard = bound[strspn(bound, "0.:")] == '\0';
+        bool is_wildcard = hs_address_is_wildcard(bound);
         bool is_reached = !hs_wire_ip_is_loopback(bound) || hs_wire_ip_is_loopback(ip);
         if (is_ipv6(bound) == is_ipv6(ip) &&
             (is_own ? is_wildcard || strcmp(bound, ip) == 0 : is_reached))

@@ -161,7 +161,6 @@ static bool is_port(int64_t v)
 
 void commands_cluster_meet(struct call *c)
 {
-    enum { BUS_PORT_OFFSET = 10000 };
     char word[64];
     char ip[HS_IP_LEN];
     int64_t port;
@@ -175,7 +174,7 @@ void commands_cluster_meet(struct call *c)
                        commands_arg_text(&c->argv[3], word, sizeof(word)));
         return;
     }
-    cport = is_port(port) ? port + BUS_PORT_OFFSET : 0;
+    cport = is_port(port) ? port + HS_BUS_PORT_OFFSET : 0;
     if (c->argc == 5 && !commands_arg_int(&c->argv[4], &cport)) {
         commands_error(c->s, "ERR Invalid bus port specified: %s",
                        commands_arg_text(&c->argv[4], word, sizeof(word)));
