@@ -282,6 +282,22 @@ struct commands_request {
 /* ---- reply.c ---- */
 void commands_error(struct session *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void commands_ok(struct call *c);
+/* The `answer` of a request that cannot fail. */
+void commands_answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r);
+
+/* One pair of a map. */
+static inline void report_text(struct hs_resp_sink *out, const char *key, const char *value)
+{
+    hs_resp_bulk_str(out, key);
+    hs_resp_bulk_str(out, value);
+}
+
+static inline void report_number(struct hs_resp_sink *out, const char *key, int64_t value)
+{
+    hs_resp_bulk_str(out, key);
+    hs_resp_int(out, value);
+}
+
 /* "ERR syntax error". */
 void commands_syntax(struct call *c);
 /* The stock text for a subcommand called in a way no branch handles. */
@@ -362,6 +378,7 @@ extern struct commands_cmd commands_hearsay_subs[]; /* constant once threads run
 const char *commands_sub_summary(const struct commands_cmd *sub, int *usage_n);
 /* "X HELP", from X's table of subcommands. */
 void commands_help(struct call *c);
+size_t commands_subs_n(const struct commands_cmd *cmd);
 
 /* ---- categories.c ---- */
 enum { COMMANDS_CATEGORIES_MAX = 9 }; /* of one command */

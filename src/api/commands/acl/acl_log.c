@@ -154,34 +154,22 @@ void commands_acl_denied(struct call *c, enum commands_denied kind, const struct
 
 /* ---- the command ---- */
 
-static void put_pair(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
-static void put_number(struct hs_resp_sink *out, const char *key, int64_t value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_int(out, value);
-}
-
 static void put_denial(struct hs_resp_sink *out, const struct denial *d, int64_t now_ms)
 {
     static const char *const kinds[COMMANDS_DENIED] = {"auth", "command", "key", "channel"};
     hs_resp_map(out, 10);
-    put_number(out, "count", d->count);
-    put_pair(out, "reason", kinds[d->kind]);
-    put_pair(out, "context", d->multi ? "multi" : "toplevel");
-    put_pair(out, "object", d->object);
-    put_pair(out, "username", d->user);
+    report_number(out, "count", d->count);
+    report_text(out, "reason", kinds[d->kind]);
+    report_text(out, "context", d->multi ? "multi" : "toplevel");
+    report_text(out, "object", d->object);
+    report_text(out, "username", d->user);
     hs_resp_bulk_str(out, "age-seconds");
     hs_resp_double(out, (double)hs_max(0, now_ms - d->last_ms) / 1000);
     hs_resp_bulk_str(out, "client-info");
     hs_resp_bulk(out, d->client.p, d->client.n);
-    put_number(out, "entry-id", d->id);
-    put_number(out, "timestamp-created", d->first_ms);
-    put_number(out, "timestamp-last-updated", d->last_ms);
+    report_number(out, "entry-id", d->id);
+    report_number(out, "timestamp-created", d->first_ms);
+    report_number(out, "timestamp-last-updated", d->last_ms);
 }
 
 void commands_acl_log(struct call *c)

@@ -36,29 +36,21 @@ void commands_cmd_auth(struct call *c)
         commands_ok(c);
 }
 
-static void put_pair(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
 static void put_hello(struct call *c)
 {
     bool replica = (c->view->topo->nodes[0].flags & HS_NODE_SLAVE) != 0;
     const char *zone = c->view->conf.availability_zone;
     hs_resp_map(c->out, zone[0] != '\0' ? 8 : 7);
-    put_pair(c->out, "server", "redis");
-    put_pair(c->out, "version", HS_COMMANDS_REDIS_VERSION);
-    hs_resp_bulk_str(c->out, "proto");
-    hs_resp_int(c->out, c->out->proto);
-    hs_resp_bulk_str(c->out, "id");
-    hs_resp_int(c->out, (int64_t)c->s->id);
-    put_pair(c->out, "mode", "cluster");
-    put_pair(c->out, "role", replica ? "replica" : "master");
+    report_text(c->out, "server", "redis");
+    report_text(c->out, "version", HS_COMMANDS_REDIS_VERSION);
+    report_number(c->out, "proto", c->out->proto);
+    report_number(c->out, "id", (int64_t)c->s->id);
+    report_text(c->out, "mode", "cluster");
+    report_text(c->out, "role", replica ? "replica" : "master");
     hs_resp_bulk_str(c->out, "modules");
     hs_resp_array(c->out, 0);
     if (zone[0] != '\0')
-        put_pair(c->out, "availability_zone", zone);
+        report_text(c->out, "availability_zone", zone);
 }
 
 /* What follows the version. False after an error reply. */

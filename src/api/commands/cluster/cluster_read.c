@@ -26,18 +26,13 @@ static void put_link(const struct listing *l, const struct hs_topo_node *n, bool
     int64_t unsent = (int64_t)hs_net_unsent(*l->a->conf.net, id);
     struct hs_resp_sink *out = l->out;
     hs_resp_map(out, 6);
-    hs_resp_bulk_str(out, "direction");
-    hs_resp_bulk_str(out, to ? "to" : "from");
+    report_text(out, "direction", to ? "to" : "from");
     hs_resp_bulk_str(out, "node");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
-    hs_resp_bulk_str(out, "create-time");
-    hs_resp_int(out, to ? n->link_to_ms : n->link_from_ms);
-    hs_resp_bulk_str(out, "events");
-    hs_resp_bulk_str(out, unsent > 0 ? "rw" : "r");
-    hs_resp_bulk_str(out, "send-buffer-allocated");
-    hs_resp_int(out, unsent);
-    hs_resp_bulk_str(out, "send-buffer-used");
-    hs_resp_int(out, unsent);
+    report_number(out, "create-time", to ? n->link_to_ms : n->link_from_ms);
+    report_text(out, "events", unsent > 0 ? "rw" : "r");
+    report_number(out, "send-buffer-allocated", unsent);
+    report_number(out, "send-buffer-used", unsent);
 }
 
 static const char *put_links(const struct listing *l)

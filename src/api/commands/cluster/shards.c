@@ -47,18 +47,6 @@ static const char *health(const struct hs_topo *t, const struct hs_topo_node *n)
     return is_empty && !is_master_empty ? "loading" : "online";
 }
 
-static void put_text(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
-static void put_int(struct hs_resp_sink *out, const char *key, int64_t value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_int(out, value);
-}
-
 static void put_node(struct hs_resp_sink *out, const struct hs_topo *t,
                      const struct hs_topo_node *n, struct reader to)
 {
@@ -73,18 +61,18 @@ static void put_node(struct hs_resp_sink *out, const struct hs_topo *t,
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     if (port != 0)
-        put_int(out, "port", port);
+        report_number(out, "port", port);
     if (tls_port != 0)
-        put_int(out, "tls-port", tls_port);
-    put_text(out, "ip", commands_topo_ip(n, to));
-    put_text(out, "endpoint", endpoint != NULL ? endpoint : "");
+        report_number(out, "tls-port", tls_port);
+    report_text(out, "ip", commands_topo_ip(n, to));
+    report_text(out, "endpoint", endpoint != NULL ? endpoint : "");
     if (n->hostname[0] != '\0')
-        put_text(out, "hostname", n->hostname);
-    put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    put_int(out, "replication-offset", n->repl_offset);
-    put_text(out, "health", health(t, n));
+        report_text(out, "hostname", n->hostname);
+    report_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    report_number(out, "replication-offset", n->repl_offset);
+    report_text(out, "health", health(t, n));
     if (n->zone[0] != '\0')
-        put_text(out, "availability-zone", n->zone);
+        report_text(out, "availability-zone", n->zone);
 }
 
 /* The master a node stands under, or itself. */

@@ -27,8 +27,7 @@ static void put_stats(struct call *c, uint32_t first, uint32_t last, uint32_t li
         hs_resp_array(c->out, 2);
         hs_resp_int(c->out, slot);
         hs_resp_map(c->out, 1);
-        hs_resp_bulk_str(c->out, "key-count");
-        hs_resp_int(c->out, 0);
+        report_number(c->out, "key-count", 0);
     }
 }
 

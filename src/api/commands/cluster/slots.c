@@ -59,18 +59,12 @@ static void put_node(struct hs_resp_sink *out, const struct hs_topo_node *n, str
     hs_resp_int(out, commands_topo_port(n, to.tls));
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     hs_resp_map(out, (with_ip ? 1U : 0U) + (with_hostname ? 1U : 0U) + (with_zone ? 1U : 0U));
-    if (with_ip) {
-        hs_resp_bulk_str(out, "ip");
-        hs_resp_bulk_str(out, commands_topo_ip(n, to));
-    }
-    if (with_hostname) {
-        hs_resp_bulk_str(out, "hostname");
-        hs_resp_bulk_str(out, n->hostname);
-    }
-    if (with_zone) {
-        hs_resp_bulk_str(out, "availability-zone");
-        hs_resp_bulk_str(out, n->zone);
-    }
+    if (with_ip)
+        report_text(out, "ip", commands_topo_ip(n, to));
+    if (with_hostname)
+        report_text(out, "hostname", n->hostname);
+    if (with_zone)
+        report_text(out, "availability-zone", n->zone);
 }
 
 /* Replicas that are not failed and have taken up replication. */

@@ -1,13 +1,6 @@
 /* hearsay.c - HEARSAY: what stock servers do not have. */
 #include "commands_int.h"
 
-static void answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
-{
-    (void)s;
-    (void)r;
-    hs_resp_simple(out, "OK");
-}
-
 /* The store that this node speaks for tells how far it has replicated, so that
  * among replicas the one with the freshest data is elected first. */
 void commands_hearsay_offset(struct call *c)
@@ -24,7 +17,7 @@ void commands_hearsay_offset(struct call *c)
         return;
     r->base.cmd.type = HS_CMD_OFFSET;
     r->base.cmd.offset = offset;
-    r->answer = answer_ok;
+    r->answer = commands_answer_ok;
 }
 
 static void answer_restore(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
@@ -55,7 +48,7 @@ void commands_hearsay_leave(struct call *c)
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_LEAVE;
-    r->answer = answer_ok;
+    r->answer = commands_answer_ok;
 }
 
 enum { DRAIN_REASON_MAX = 255 }; /* each instance announces a copy */

@@ -4,18 +4,6 @@
 
 #include "session/listing.h"
 
-static inline void report_text(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
-static inline void report_number(struct hs_resp_sink *out, const char *key, int64_t value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_int(out, value);
-}
-
 static inline void report_id(struct hs_resp_sink *out, const char *key, const struct hs_node_id *id)
 {
     hs_resp_bulk_str(out, key);

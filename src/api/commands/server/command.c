@@ -42,7 +42,7 @@ static void put_categories(struct hs_resp_sink *out, const struct commands_cmd *
     }
 }
 
-static size_t subs_n(const struct commands_cmd *cmd)
+size_t commands_subs_n(const struct commands_cmd *cmd)
 {
     size_t n = 0;
     while (cmd->subs != NULL && cmd->subs[n].name != NULL)
@@ -89,8 +89,8 @@ static void put_info_head(struct hs_resp_sink *out, const struct commands_cmd *t
 static void put_info(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     put_info_head(out, cmd, cmd);
-    hs_resp_set(out, subs_n(cmd));
-    for (size_t i = 0; i < subs_n(cmd); i++) {
+    hs_resp_set(out, commands_subs_n(cmd));
+    for (size_t i = 0; i < commands_subs_n(cmd); i++) {
         put_info_head(out, cmd, &cmd->subs[i]);
         hs_resp_set(out, 0);
     }
@@ -166,7 +166,7 @@ static size_t filter(const struct call *c, const struct hs_arg *by, const struct
     size_t n = 0;
     for (size_t i = 0; i < commands_n(); i++) {
         const struct commands_cmd *top = commands_command(i);
-        for (size_t k = 0; k <= subs_n(top); k++) {
+        for (size_t k = 0; k <= commands_subs_n(top); k++) {
             const struct commands_cmd *cmd = k == 0 ? top : &top->subs[k - 1];
             if (!in_filter(by, value, top, cmd))
                 continue;
@@ -209,17 +209,14 @@ static void put_docs(struct hs_resp_sink *out, const struct commands_cmd *top,
     int usage_n;
     commands_put_name(out, top, cmd);
     hs_resp_map(out, cmd->subs != NULL ? 4 : 3);
-    hs_resp_bulk_str(out, "summary");
-    hs_resp_bulk_str(out, top == cmd ? cmd->summary : commands_sub_summary(cmd, &usage_n));
-    hs_resp_bulk_str(out, "since");
-    hs_resp_bulk_str(out, cmd->since);
-    hs_resp_bulk_str(out, "group");
-    hs_resp_bulk_str(out, cmd->group);
+    report_text(out, "summary", top == cmd ? cmd->summary : commands_sub_summary(cmd, &usage_n));
+    report_text(out, "since", cmd->since);
+    report_text(out, "group", cmd->group);
     if (cmd->subs == NULL)
         return;
     hs_resp_bulk_str(out, "subcommands");
-    hs_resp_map(out, subs_n(cmd));
-    for (size_t i = 0; i < subs_n(cmd); i++)
+    hs_resp_map(out, commands_subs_n(cmd));
+    for (size_t i = 0; i < commands_subs_n(cmd); i++)
         put_docs(out, cmd, &cmd->subs[i]);
 }
 

@@ -292,20 +292,13 @@ void commands_config_set(struct call *c)
         read_keys(c, r);
 }
 
-static void answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
-{
-    (void)s;
-    (void)r;
-    hs_resp_simple(out, "OK");
-}
-
 void commands_config_resetstat(struct call *c)
 {
     struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_RESETSTAT;
-    r->answer = answer_ok;
+    r->answer = commands_answer_ok;
     commands_cmdstats_reset(c->a);
     for (uint32_t i = 0; i < c->a->conf.reactors; i++) {
         struct reactor *x = &c->a->reactors[i];

@@ -16,13 +16,6 @@ static bool debug_allowed(struct call *c)
     return false;
 }
 
-static void answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
-{
-    (void)s;
-    (void)r;
-    hs_resp_simple(out, "OK");
-}
-
 void commands_debug_sleep(struct call *c)
 {
     enum { SLEEP_MAX_S = 3600 }; /* longer sleeps are cut to this */
@@ -37,7 +30,7 @@ void commands_debug_sleep(struct call *c)
     if (r == NULL)
         return;
     r->base.number = (int64_t)((seconds < SLEEP_MAX_S ? seconds : SLEEP_MAX_S) * 1000);
-    r->answer = answer_ok;
+    r->answer = commands_answer_ok;
 }
 
 void commands_debug_log(struct call *c)
@@ -105,7 +98,7 @@ void commands_debug_drop(struct call *c)
         return;
     r->base.cmd.type = HS_CMD_DROP_FILTER;
     r->base.cmd.dropped_type = type;
-    r->answer = answer_ok;
+    r->answer = commands_answer_ok;
 }
 
 /* DEBUG CLOSE-CLUSTER-LINK-ON-PACKET-DROP <0|1> */
@@ -119,5 +112,5 @@ void commands_debug_drop_closes(struct call *c)
         return;
     r->base.cmd.type = HS_CMD_DROP_CLOSES;
     r->base.cmd.closes_link = on != 0;
-    r->answer = answer_ok;
+    r->answer = commands_answer_ok;
 }

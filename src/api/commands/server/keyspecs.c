@@ -6,18 +6,11 @@
  * stock servers say where they cannot know either. */
 #include "commands_int.h"
 
-static void put_pair(struct hs_resp_sink *out, const char *name, int value)
-{
-    hs_resp_bulk_str(out, name);
-    hs_resp_int(out, value);
-}
-
 static void put_type(struct hs_resp_sink *out, const char *part, const char *type, size_t pairs)
 {
     hs_resp_bulk_str(out, part);
     hs_resp_map(out, 2);
-    hs_resp_bulk_str(out, "type");
-    hs_resp_bulk_str(out, type);
+    report_text(out, "type", type);
     hs_resp_bulk_str(out, "spec");
     hs_resp_map(out, pairs);
 }
@@ -47,24 +40,24 @@ static void put_begin(struct hs_resp_sink *out, const struct commands_cmd *cmd, 
     hs_resp_map(out, 3);
     put_flags(out, cmd);
     put_type(out, "begin_search", "index", 1);
-    put_pair(out, "index", index);
+    report_number(out, "index", index);
 }
 
 static void put_range(struct hs_resp_sink *out, int last, int step, int limit)
 {
     put_type(out, "find_keys", "range", 3);
-    put_pair(out, "lastkey", last);
-    put_pair(out, "keystep", step);
-    put_pair(out, "limit", limit);
+    report_number(out, "lastkey", last);
+    report_number(out, "keystep", step);
+    report_number(out, "limit", limit);
 }
 
 static void put_counted(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     put_begin(out, cmd, cmd->numkeys);
     put_type(out, "find_keys", "keynum", 3);
-    put_pair(out, "keynumidx", 0);
-    put_pair(out, "firstkey", 1);
-    put_pair(out, "keystep", (cmd->flags & PAIRS) != 0 ? 2 : 1);
+    report_number(out, "keynumidx", 0);
+    report_number(out, "firstkey", 1);
+    report_number(out, "keystep", (cmd->flags & PAIRS) != 0 ? 2 : 1);
 }
 
 static void put_streams(struct hs_resp_sink *out, const struct commands_cmd *cmd)
@@ -72,9 +65,8 @@ static void put_streams(struct hs_resp_sink *out, const struct commands_cmd *cmd
     hs_resp_map(out, 3);
     put_flags(out, cmd);
     put_type(out, "begin_search", "keyword", 2);
-    hs_resp_bulk_str(out, "keyword");
-    hs_resp_bulk_str(out, "STREAMS");
-    put_pair(out, "startfrom", 1);
+    report_text(out, "keyword", "STREAMS");
+    report_number(out, "startfrom", 1);
     put_range(out, -1, 1, 2);
 }
 

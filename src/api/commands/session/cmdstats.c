@@ -8,19 +8,11 @@
 
 #include <inttypes.h>
 
-static size_t subs_n(const struct commands_cmd *cmd)
-{
-    size_t n = 0;
-    while (cmd->subs != NULL && cmd->subs[n].name != NULL)
-        n++;
-    return n;
-}
-
 static size_t places_n(void)
 {
     size_t n = commands_n();
     for (size_t i = 0; i < commands_n(); i++)
-        n += subs_n(commands_command(i));
+        n += commands_subs_n(commands_command(i));
     return n;
 }
 
@@ -33,7 +25,7 @@ bool commands_cmdstats_init(struct reactor *r)
         return false;
     for (size_t i = 0; i < commands_n(); i++) {
         r->stats_subs[i] = (uint32_t)n;
-        n += subs_n(commands_command(i));
+        n += commands_subs_n(commands_command(i));
     }
     return true;
 }
@@ -154,7 +146,7 @@ void commands_info_commandstats(struct hs_buffer *out, struct call *c)
     for (size_t i = 0; i < commands_n(); i++) {
         const struct commands_cmd *top = commands_command(i);
         put_line(out, c->a, top, NULL);
-        for (size_t k = 0; k < subs_n(top); k++)
+        for (size_t k = 0; k < commands_subs_n(top); k++)
             put_line(out, c->a, top, &top->subs[k]);
     }
 }

@@ -43,6 +43,13 @@ void commands_ok(struct call *c)
     hs_resp_simple(c->out, "OK");
 }
 
+void commands_answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+{
+    (void)s;
+    (void)r;
+    hs_resp_simple(out, "OK");
+}
+
 void commands_sub_syntax(struct call *c)
 {
     char name[129];

@@ -226,8 +226,7 @@ void commands_client_trackinginfo(struct call *c)
     for (size_t m = 0; m < MODES; m++)
         if ((t->modes & modes[m].bit) != 0)
             hs_resp_bulk_str(c->out, modes[m].word);
-    hs_resp_bulk_str(c->out, "redirect");
-    hs_resp_int(c->out, t->redirect);
+    report_number(c->out, "redirect", t->redirect);
     hs_resp_bulk_str(c->out, "prefixes");
     hs_resp_array(c->out, t->prefixes_n);
     if (t->prefixes_n > 0)
