@@ -119,6 +119,9 @@ size_t hs_percent_decode(const char *s, size_t n, char *out, size_t size);
 /* Writes 2 * n lower-case hexadecimal digits, without a NUL. */
 void hs_hex_encode(const uint8_t *bytes, size_t n, char *out);
 
+/* Writes the reason for a refusal into the caller's text, and returns false. */
+bool hs_refuse(char *why, size_t why_n, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+
 /* ---- Parsing user input. All functions before hs_password_read() are pure. ---- */
 
 /* Whether the n bytes at s are decimal digits, at least one, with a value of at most `max`. */

@@ -23,6 +23,8 @@ enum { HS_USERS_MAX = 1024, HS_USERS_LEN = 131072 }; /* limits for all ACL users
 
 enum hs_endpoint_type { HS_ENDPOINT_IP, HS_ENDPOINT_HOSTNAME, HS_ENDPOINT_UNKNOWN };
 
+enum hs_debug_access { HS_DEBUG_NO, HS_DEBUG_YES, HS_DEBUG_LOCAL };
+
 enum hs_guard_mode { HS_GUARD_NO, HS_GUARD_OBSERVE, HS_GUARD_YES };
 
 enum hs_agent_fence { HS_AGENT_FENCE_NO, HS_AGENT_FENCE_NFTABLES };
@@ -124,7 +126,7 @@ struct hs_conf {
     char syslog_ident[64];
     int syslog_facility;
     int supervised; /* 0 no, 1 upstart, 2 systemd, 3 auto */
-    bool enable_debug_command, enable_debug_local;
+    enum hs_debug_access debug_access;
     /* cluster */
     bool cluster_enabled;
     char cluster_config_file[HS_PATH_MAX];

@@ -80,3 +80,12 @@ void hs_buffer_printf(struct hs_buffer *b, const char *fmt, ...)
     hs_buffer_vprintf(b, fmt, args);
     va_end(args);
 }
+
+bool hs_refuse(char *why, size_t why_n, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(why, why_n, fmt, args);
+    va_end(args);
+    return false;
+}

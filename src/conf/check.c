@@ -22,10 +22,8 @@ struct complaint {
     size_t n;
 };
 
-static int complain(const struct complaint *to, const char *directive, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static int complain(const struct complaint *to, const char *directive, const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static int
+complain(const struct complaint *to, const char *directive, const char *fmt, ...)
 {
     struct hs_buffer out = hs_buffer_fixed(to->why, to->n);
     uint32_t i = hs_conf_find(directive, strlen(directive));

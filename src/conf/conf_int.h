@@ -24,7 +24,6 @@ enum conf_kind {
     CONF_PORTS,    /* ports, several to a line */
     CONF_TAGS,     /* a key and a value; lines add up */
     CONF_SERVICES, /* a name, a port and a check; lines add up */
-    CONF_DEBUG     /* no, yes, local: two flags */
 };
 
 enum conf_group {
@@ -194,6 +193,7 @@ int conf_check_again(const struct hs_conf *c, const struct hs_conf_result *r, ch
                      size_t why_n);
 /* reload.c: whether SIGHUP applies the directive. */
 bool conf_is_reloaded(const struct conf_row *row);
+bool conf_differs(const struct hs_conf *a, const struct hs_conf *b, const struct conf_row *row);
 
 /* Sets one field from text; false with why as the stock server words it. */
 bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
@@ -227,9 +227,8 @@ void conf_ports_text(const struct hs_conf *c, char *buf, size_t n);
 /* tags.c. Adds KEY VALUE, or any number of KEY=VALUE. NULL, or what is wrong with the words. */
 const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, int n);
 bool conf_is_tags(const struct hs_arg *name); /* conf.c */
-enum { CONF_TAG_TEXT_MAX = 2 * HS_TAGS_BYTES_MAX + 4 };
-/* The two words as a file has them. Returns the length. */
-size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX]);
+/* The two words as a file has them. */
+void conf_tag_put(struct hs_buffer *out, const struct hs_tag *tag);
 void conf_tags_text(const char *tags, char *buf, size_t n);
 /* discovery.c. The functions that return a text return NULL, or what is wrong with the input. */
 const char *conf_services_add(struct hs_conf_services *all, const struct hs_arg *args, int n);

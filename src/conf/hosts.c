@@ -30,16 +30,13 @@ bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *tex
     _Static_assert(sizeof(list[0].name) >= sizeof(e.host), "every host name fits");
     for (text += strspn(text, SEPARATORS); *text != '\0'; n++) {
         if (n == HS_JOIN_MAX) {
-            snprintf(why, why_n, "more than %d servers; one reachable server is enough",
-                     HS_JOIN_MAX);
-            return false;
+            return hs_refuse(why, why_n, "more than %d servers; one reachable server is enough",
+                             HS_JOIN_MAX);
         }
         const char *wrong = hs_endpoint_shift(&text, CLIENT_PORT, &e);
         wrong = wrong != NULL ? wrong : unsupported(&e);
-        if (wrong != NULL) {
-            snprintf(why, why_n, "address %" PRIu32 ": %s", n + 1, wrong);
-            return false;
-        }
+        if (wrong != NULL)
+            return hs_refuse(why, why_n, "address %" PRIu32 ": %s", n + 1, wrong);
         memcpy(list[n].name, e.host, sizeof(e.host));
         list[n].port = e.port;
         list[n].bus_port = e.bus_port;
@@ -92,23 +89,20 @@ bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why
     for (text += strspn(text, SEPARATORS); *text != '\0'; text += strspn(text, SEPARATORS)) {
         size_t len = strcspn(text, SEPARATORS);
         if (n == HS_AGENT_FOR_MAX) {
-            snprintf(why, why_n, "more than %d ports; run a second agent for the other servers",
-                     HS_AGENT_FOR_MAX);
-            return false;
+            return hs_refuse(why, why_n,
+                             "more than %d ports; run a second agent for the other servers",
+                             HS_AGENT_FOR_MAX);
         }
         if (!hs_port_parse(text, len, &list[n])) {
-            snprintf(why, why_n,
-                     "value %" PRIu32 " is not a port from 1 to 65535: list only the client ports "
-                     "of the servers on this host",
-                     n + 1);
-            return false;
+            return hs_refuse(why, why_n,
+                             "value %" PRIu32
+                             " is not a port from 1 to 65535: list only the client ports "
+                             "of the servers on this host",
+                             n + 1);
         }
-        for (uint32_t i = 0; i < n; i++) {
-            if (list[i] == list[n]) {
-                snprintf(why, why_n, "'%" PRIu16 "' is listed twice", list[n]);
-                return false;
-            }
-        }
+        for (uint32_t i = 0; i < n; i++)
+            if (list[i] == list[n])
+                return hs_refuse(why, why_n, "'%" PRIu16 "' is listed twice", list[n]);
         n++;
         text += len;
     }

@@ -67,10 +67,8 @@ bool conf_limits_set(struct hs_conf *c, const char *text, char *why, size_t why_
         wrong = n != WORDS ? "Wrong number of arguments in buffer limit configuration."
                            : set_group(limits, words);
     } while (wrong == NULL && *text != '\0');
-    if (wrong != NULL) {
-        snprintf(why, why_n, "%s", wrong);
-        return false;
-    }
+    if (wrong != NULL)
+        return hs_refuse(why, why_n, "%s", wrong);
     memcpy(c->outbuf, limits, sizeof(limits));
     return true;
 }

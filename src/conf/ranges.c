@@ -75,40 +75,34 @@ static bool any_has(const struct hs_range *r, size_t n, const uint8_t ip[16])
     return false;
 }
 
-static bool complain(char *why, size_t why_n, const char *word, const char *what)
-{
-    snprintf(why, why_n, "'%s' %s", word, what);
-    return false;
-}
-
 static bool parse_range(const char *word, struct hs_range *r, char *why, size_t why_n)
 {
     char text[HS_RANGE_LEN];
     size_t len = strlen(word);
     if (len >= sizeof(text))
-        return complain(why, why_n, "...", "is too long for a network");
+        return hs_refuse(why, why_n, "'...' is too long for a network");
     memcpy(text, word, len + 1);
     char *slash = strchr(text, '/');
     if (slash != NULL)
         *slash++ = '\0';
     if (!parse_ip(text, r->ip))
-        return complain(why, why_n, word,
-                        "is not a network: use an address with a prefix length (10.0.0.0/8, "
-                        "fd00::/8), or 'private', or 'auto' alone");
+        return hs_refuse(why, why_n,
+                         "'%s' is not a network: use an address with a prefix length (10.0.0.0/8, "
+                         "fd00::/8), or 'private', or 'auto' alone",
+                         word);
     bool v4 = is_ipv4(r->ip);
     uint64_t bits = v4 ? IPV4_BITS : IPV6_BITS;
     if (slash != NULL && (strlen(slash) > 3 || !hs_number_parse(slash, strlen(slash), bits, &bits)))
-        return complain(why, why_n, word,
-                        v4 ? "needs a prefix length from 0 to 32"
-                           : "needs a prefix length from 0 to 128");
+        return hs_refuse(why, why_n, "'%s' needs a prefix length from 0 to %d", word,
+                         v4 ? IPV4_BITS : IPV6_BITS);
     r->bits = (uint8_t)(v4 ? bits + MAPPED_BITS : bits);
     struct hs_range clean = *r;
     clear_host_bits(&clean);
     if (memcmp(&clean, r, sizeof(clean)) != 0) {
         put_ip(clean.ip, text, sizeof(text));
-        snprintf(why, why_n, "'%s' has bits set after its prefix; do you mean '%s/%" PRIu64 "'?",
-                 word, text, bits);
-        return false;
+        return hs_refuse(why, why_n,
+                         "'%s' has bits set after its prefix; do you mean '%s/%" PRIu64 "'?", word,
+                         text, bits);
     }
     return true;
 }
@@ -120,23 +114,21 @@ bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_
     for (text += strspn(text, " \t"); *text != '\0'; text += strspn(text, " \t")) {
         size_t len = strcspn(text, " \t");
         if (len >= sizeof(word))
-            return complain(why, why_n, "...", "is too long for a network");
+            return hs_refuse(why, why_n, "'...' is too long for a network");
         memcpy(word, text, len);
         word[len] = '\0';
         text += len;
-        if (strcasecmp(word, "auto") == 0) {
+        if (strcasecmp(word, "auto") == 0)
             r.automatic = true;
-        } else if (strcasecmp(word, "private") == 0) {
+        else if (strcasecmp(word, "private") == 0)
             r.with_private = true;
-        } else if (r.n == HS_RANGES_MAX) {
-            snprintf(why, why_n, "more than %d networks; use wider ranges", HS_RANGES_MAX);
+        else if (r.n == HS_RANGES_MAX)
+            return hs_refuse(why, why_n, "more than %d networks; use wider ranges", HS_RANGES_MAX);
+        else if (!parse_range(word, &r.v[r.n++], why, why_n))
             return false;
-        } else if (!parse_range(word, &r.v[r.n++], why, why_n)) {
-            return false;
-        }
     }
     if (r.automatic && (r.with_private || r.n > 0))
-        return complain(why, why_n, "auto", "cannot be combined with networks");
+        return hs_refuse(why, why_n, "'auto' cannot be combined with networks");
     *out = r;
     return true;
 }

@@ -20,7 +20,7 @@ bool hs_conf_reload(const struct hs_conf *started, int argc, char **argv, struct
     return conf_load_again(&l, argc, argv) && conf_check_again(out, r, r->why, sizeof(r->why)) == 0;
 }
 
-static bool differs(const struct hs_conf *a, const struct hs_conf *b, const struct conf_row *row)
+bool conf_differs(const struct hs_conf *a, const struct hs_conf *b, const struct conf_row *row)
 {
     char in_a[CONF_VALUE_MAX], in_b[CONF_VALUE_MAX];
     conf_value_get(a, row, in_a, sizeof(in_a));
@@ -110,11 +110,11 @@ bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, c
 {
     for (uint32_t i = 0; i < conf_table_n; i++) {
         const struct conf_row *row = &conf_table[i];
-        if (conf_is_reloaded(row) || !differs(x->written, next, row))
+        if (conf_is_reloaded(row) || !conf_differs(x->written, next, row))
             continue;
-        if (needs_restart(x, row, next) && differs(x->written, x->started, row))
+        if (needs_restart(x, row, next) && conf_differs(x->written, x->started, row))
             report(x, row->name, &x->loaded->places[i]);
-        else if (!needs_restart(x, row, next) && differs(x->written, x->applied, row) &&
+        else if (!needs_restart(x, row, next) && conf_differs(x->written, x->applied, row) &&
                  !take_row(x->written, next, i, why, why_n))
             return false;
     }
@@ -155,5 +155,5 @@ void hs_conf_note_rewritten(struct hs_conf *applied, const struct hs_conf *rewri
 
 bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i)
 {
-    return differs(a, b, &conf_table[i]);
+    return conf_differs(a, b, &conf_table[i]);
 }

@@ -72,8 +72,7 @@ static void put_line(struct rewrite *w, const struct conf_row *row, const char *
 {
     char value[CONF_VALUE_MAX];
     conf_value_get(&w->now, row, value, sizeof(value));
-    put(w, row->name, strlen(row->name));
-    put(w, " ", 1);
+    hs_buffer_printf(&w->out, "%s ", row->name);
     if (needs_quotes(row, value))
         put_quoted(w, value, strlen(value));
     else
@@ -84,10 +83,7 @@ static void put_line(struct rewrite *w, const struct conf_row *row, const char *
 /* Whether w->other and the values in use agree on a row. */
 static bool agrees(const struct rewrite *w, const struct conf_row *row)
 {
-    char a[CONF_VALUE_MAX], b[CONF_VALUE_MAX];
-    conf_value_get(&w->other, row, a, sizeof(a));
-    conf_value_get(&w->now, row, b, sizeof(b));
-    return strcmp(a, b) == 0;
+    return !conf_differs(&w->other, &w->now, row);
 }
 
 /* ---- users ---- */
@@ -191,26 +187,21 @@ static void put_mark(struct rewrite *w)
 {
     if (w->out.n > 0 && w->out.p[w->out.n - 1] != '\n')
         put(w, "\n", 1);
-    if (!w->marked) {
-        put(w, "\n", 1);
-        put(w, mark, strlen(mark));
-        put(w, "\n", 1);
-    }
+    if (!w->marked)
+        hs_buffer_printf(&w->out, "\n%s\n", mark);
     w->marked = true;
 }
 
 /* The tags from flags that the lines so far do not give. */
 static void append_tags(struct rewrite *w, const struct conf_row *row)
 {
-    char text[CONF_TAG_TEXT_MAX];
     struct hs_tag tag;
     for (const char *at = w->now.announce_tags; hs_tags_next(&at, &tag);) {
         if (hs_tags_have(w->written_tags, &tag) || hs_tags_have(w->now.file_tags, &tag))
             continue;
         put_mark(w);
-        put(w, row->name, strlen(row->name));
-        put(w, " ", 1);
-        put(w, text, conf_tag_text(&tag, text));
+        hs_buffer_printf(&w->out, "%s ", row->name);
+        conf_tag_put(&w->out, &tag);
         put(w, "\n", 1);
     }
 }

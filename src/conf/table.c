@@ -63,6 +63,13 @@ static const struct conf_word no_failovers[] = {
     {NULL, 0},
 };
 
+static const struct conf_word debug_accesses[] = {
+    {"no", HS_DEBUG_NO},
+    {"yes", HS_DEBUG_YES},
+    {"local", HS_DEBUG_LOCAL},
+    {NULL, 0},
+};
+
 static const struct conf_word guards[] = {
     {"no", HS_GUARD_NO},
     {"observe", HS_GUARD_OBSERVE},
@@ -280,9 +287,8 @@ const struct conf_row conf_table[] = {
            "Number of SLOWLOG entries to keep. Each takes up to 8 kB."),
     NUMBER(SERVER, CONF_CLIENTS, "acllog-max-len", NULL, acllog_max_len, 0, INT64_MAX, "128",
            "entries", LIVE, "Number of ACL LOG entries to keep. Each takes about 2 kB."),
-    OTHER(SERVER, CONF_CLIENTS, CONF_DEBUG, "enable-debug-command", enable_debug_command, 0, 0,
-          "no", "", ONCE,
-          "Allow the DEBUG command. 'local' allows it for clients on this host only."),
+    WORD(SERVER, CONF_CLIENTS, "enable-debug-command", debug_access, debug_accesses, "no", ONCE,
+         "Allow the DEBUG command. 'local' allows it for clients on this host only."),
 
     TEXT(SERVER, CONF_PROCESS, "dir", dir, not_empty, ".", ONCE,
          "Working directory, which holds cluster-config-file."),

@@ -29,33 +29,22 @@ const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, in
     return wrong;
 }
 
-size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX])
+void conf_tag_put(struct hs_buffer *out, const struct hs_tag *tag)
 {
-    size_t n = tag->key_n;
     bool is_quoted = tag->value_n == 0;
     for (size_t i = 0; i < tag->value_n; i++)
         is_quoted = is_quoted || (uint8_t)tag->value[i] > '~' || strchr(" \"'\\#", tag->value[i]);
-    memcpy(text, tag->key, n);
-    text[n++] = ' ';
-    if (is_quoted)
-        text[n++] = '"';
-    for (size_t i = 0; i < tag->value_n; i++) {
-        if (tag->value[i] == '"' || tag->value[i] == '\\')
-            text[n++] = '\\';
-        text[n++] = tag->value[i];
-    }
-    if (is_quoted)
-        text[n++] = '"';
-    text[n] = '\0';
-    return n;
+    hs_buffer_printf(out, "%.*s %s", (int)tag->key_n, tag->key, is_quoted ? "\"" : "");
+    for (const char *p = tag->value; p < tag->value + tag->value_n; p++)
+        hs_buffer_printf(out, "%s%c", *p == '"' || *p == '\\' ? "\\" : "", *p);
+    hs_buffer_puts(out, is_quoted ? "\"" : "");
 }
 
 void conf_tags_text(const char *tags, char *buf, size_t n)
 {
-    char text[CONF_TAG_TEXT_MAX];
     struct hs_buffer out = hs_buffer_fixed(buf, n);
     for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
-        conf_tag_text(&tag, text);
-        hs_buffer_printf(&out, "%s%s", out.n == 0 ? "" : " ", text);
+        hs_buffer_puts(&out, out.n == 0 ? "" : " ");
+        conf_tag_put(&out, &tag);
     }
 }

@@ -58,16 +58,11 @@ int conf_line_split(char *line, struct hs_arg args[CONF_WORDS_MAX])
 
 bool conf_words_join(const struct hs_arg *args, int n, char value[CONF_VALUE_MAX])
 {
-    size_t used = 0;
-    value[0] = '\0';
+    struct hs_buffer out = hs_buffer_fixed(value, CONF_VALUE_MAX);
     for (int i = 0; i < n; i++) {
-        if (used + args[i].n + 2 > CONF_VALUE_MAX || memchr(args[i].p, '\0', args[i].n) != NULL)
+        if (out.n + args[i].n + 2 > CONF_VALUE_MAX || memchr(args[i].p, '\0', args[i].n) != NULL)
             return false;
-        if (i > 0)
-            value[used++] = ' ';
-        memcpy(value + used, args[i].p, args[i].n);
-        used += args[i].n;
-        value[used] = '\0';
+        hs_buffer_printf(&out, "%s%.*s", i > 0 ? " " : "", (int)args[i].n, args[i].p);
     }
     return true;
 }

@@ -8,12 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-static bool refuse(char *why, size_t why_n, const char *text)
-{
-    snprintf(why, why_n, "%s", text);
-    return false;
-}
-
 static void store(struct hs_conf *c, const struct conf_row *row, int64_t v)
 {
     char *field = (char *)c + row->off;
@@ -77,24 +71,20 @@ static bool set_number(struct hs_conf *c, const struct conf_row *row, const char
     if (is_share_of_maxmemory(row, text))
         text = row->initial;
     if (row->kind == CONF_MEMORY && !conf_memory(text, &v))
-        return refuse(why, why_n, "argument must be a memory value");
+        return hs_refuse(why, why_n, "argument must be a memory value");
     if (row->kind == CONF_OCTAL && !conf_whole(text, 8, &v))
-        return refuse(why, why_n, "argument couldn't be parsed as an octal number");
+        return hs_refuse(why, why_n, "argument couldn't be parsed as an octal number");
     if (row->kind == CONF_INT &&
         !(conf_is_duration(row) ? conf_duration(text, row->unit, &v) : conf_whole(text, 10, &v)))
-        return refuse(why, why_n, "argument couldn't be parsed into an integer");
+        return hs_refuse(why, why_n, "argument couldn't be parsed into an integer");
     if (conf_is_capped(row) && v > row->max && v <= INT32_MAX)
         v = row->max;
-    if (v < row->min || v > row->max) {
-        if (row->kind == CONF_OCTAL) {
-            snprintf(why, why_n, "argument must be between %" PRIo64 " and %" PRIo64 " inclusive",
-                     (uint64_t)row->min, (uint64_t)row->max);
-        } else {
-            snprintf(why, why_n, "argument must be between %" PRId64 " and %" PRId64 " inclusive",
-                     row->min, row->max);
-        }
-        return false;
-    }
+    if (v < row->min || v > row->max)
+        return hs_refuse(why, why_n,
+                         row->kind == CONF_OCTAL
+                             ? "argument must be between %" PRIo64 " and %" PRIo64 " inclusive"
+                             : "argument must be between %" PRId64 " and %" PRId64 " inclusive",
+                         row->min, row->max);
     store(c, row, v);
     return true;
 }
@@ -104,10 +94,10 @@ static bool set_share(struct hs_conf *c, const struct conf_row *row, const char 
 {
     if (conf_share(text, row->max, (void *)((char *)c + row->off)))
         return true;
-    snprintf(why, why_n,
-             "argument must be a number up to %" PRId64 ", or a percentage such as 1%% or 0.25%%",
-             row->max);
-    return false;
+    return hs_refuse(why, why_n,
+                     "argument must be a number up to %" PRId64
+                     ", or a percentage such as 1%% or 0.25%%",
+                     row->max);
 }
 
 static bool set_bool(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
@@ -115,7 +105,7 @@ static bool set_bool(struct hs_conf *c, const struct conf_row *row, const char *
 {
     bool yes = strcasecmp(text, "yes") == 0;
     if (!yes && strcasecmp(text, "no") != 0)
-        return refuse(why, why_n, "argument must be 'yes' or 'no'");
+        return hs_refuse(why, why_n, "argument must be 'yes' or 'no'");
     memcpy((char *)c + row->off, &yes, sizeof(yes));
     return true;
 }
@@ -136,28 +126,15 @@ static bool set_word(struct hs_conf *c, const struct conf_row *row, const char *
     return false;
 }
 
-static bool set_debug(struct hs_conf *c, const char *text, char *why, size_t why_n)
-{
-    bool local = strcasecmp(text, "local") == 0;
-    bool yes = strcasecmp(text, "yes") == 0;
-    if (!local && !yes && strcasecmp(text, "no") != 0)
-        return refuse(why, why_n, "argument(s) must be one of the following: no, yes, local");
-    c->enable_debug_command = yes;
-    c->enable_debug_local = local;
-    return true;
-}
-
 static bool set_text(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                      size_t why_n)
 {
     size_t n = strlen(text);
     const char *wrong = row->valid == NULL ? NULL : row->valid(text);
     if (wrong != NULL)
-        return refuse(why, why_n, wrong);
-    if (n >= row->size) {
-        snprintf(why, why_n, "argument must be less than %zu characters", row->size);
-        return false;
-    }
+        return hs_refuse(why, why_n, "%s", wrong);
+    if (n >= row->size)
+        return hs_refuse(why, why_n, "argument must be less than %zu characters", row->size);
     memcpy((char *)c + row->off, text, n + 1);
     return true;
 }
@@ -191,13 +168,13 @@ static bool set_bind(struct hs_conf *c, const char *text, char *why, size_t why_
     for (text += strspn(text, " \t"); *text != '\0'; text += strspn(text, " \t")) {
         size_t len = strcspn(text, " \t");
         if (n == HS_BIND_MAX)
-            return refuse(why, why_n, "Too many bind addresses specified.");
+            return hs_refuse(why, why_n, "Too many bind addresses specified.");
         if (len >= sizeof(list[0]))
-            return refuse(why, why_n, "a bind address is longer than 255 characters");
+            return hs_refuse(why, why_n, "a bind address is longer than 255 characters");
         memcpy(list[n], text, len);
         const char *wrong = bind_wrong(list[n]);
         if (wrong != NULL)
-            return refuse(why, why_n, wrong);
+            return hs_refuse(why, why_n, "%s", wrong);
         n++;
         text += len;
     }
@@ -222,11 +199,11 @@ static bool set_tags(struct hs_conf *c, const char *text, char *why, size_t why_
     snprintf(line, sizeof(line), "%s", text);
     int n = hs_resp_split(line, args, 2 * HS_TAGS_MAX);
     if (n < 0 || n % 2 != 0)
-        return refuse(why, why_n, "argument must be pairs of a key and a value");
+        return hs_refuse(why, why_n, "argument must be pairs of a key and a value");
     for (int i = 0; i < n; i += 2) {
         const char *wrong = conf_tags_add(tags, args + i, 2);
         if (wrong != NULL)
-            return refuse(why, why_n, wrong);
+            return hs_refuse(why, why_n, "%s", wrong);
     }
     memcpy(c->announce_tags, tags, sizeof(tags));
     return true;
@@ -235,7 +212,7 @@ static bool set_tags(struct hs_conf *c, const char *text, char *why, size_t why_
 static bool set_services(struct hs_conf *c, const char *text, char *why, size_t why_n)
 {
     const char *wrong = conf_services_parse(&c->services, text);
-    return wrong == NULL || refuse(why, why_n, wrong);
+    return wrong == NULL || hs_refuse(why, why_n, "%s", wrong);
 }
 
 bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
@@ -264,8 +241,6 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
         return set_tags(c, text, why, why_n);
     case CONF_SHARE:
         return set_share(c, row, text, why, why_n);
-    case CONF_DEBUG:
-        return set_debug(c, text, why, why_n);
     default:
         return set_number(c, row, text, why, why_n);
     }
@@ -320,12 +295,6 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
     case CONF_RANGES:
         conf_ranges_text((const void *)field, buf, n);
         break;
-    case CONF_DEBUG:
-        snprintf(buf, n, "%s",
-                 c->enable_debug_local     ? "local"
-                 : c->enable_debug_command ? "yes"
-                                           : "no");
-        break;
     case CONF_SERVICES:
         conf_services_text(&c->services, buf, n);
         break;
@@ -350,9 +319,6 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
     switch (row->kind) {
     case CONF_BOOL:
         snprintf(buf, n, "yes|no");
-        break;
-    case CONF_DEBUG:
-        snprintf(buf, n, "no|yes|local");
         break;
     case CONF_ENUM:
         for (const struct conf_word *w = row->words; w->word != NULL; w++)

@@ -206,7 +206,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
                                                               .watch = watch,
                                                               .status = status});
     }
-    view.conf.enable_debug_command = (data[0] & 1) != 0;
+    view.conf.debug_access = (data[0] & 1) != 0 ? HS_DEBUG_YES : HS_DEBUG_NO;
     strcpy(view.conf.requirepass, (data[0] & 2) != 0 ? "a" : "");
     view.topo->nodes[0].flags =
         (data[0] & 4) != 0 ? HS_NODE_MYSELF | HS_NODE_SLAVE : HS_NODE_MYSELF | HS_NODE_MASTER;

@@ -351,18 +351,17 @@ static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char
     for (uint32_t i = 0; i < ports_n && err == 0; i++) {
         err = claim(f, ports[i]);
         if (err == -EADDRINUSE) {
-            snprintf(why, why_n, "another agent already fences port %u. Stop that agent first",
-                     ports[i]);
-            return false;
+            return hs_refuse(why, why_n,
+                             "another agent already fences port %u. Stop that agent first",
+                             ports[i]);
         }
     }
     name_table(ports, ports_n, f->rules.name);
     if (err == 0)
         err = prepare(f);
     if (err != 0) {
-        snprintf(why, why_n, "cannot open its Unix socket, or its sockets on 127.0.0.1: %s",
-                 strerror(-err));
-        return false;
+        return hs_refuse(why, why_n, "cannot open its Unix socket, or its sockets on 127.0.0.1: %s",
+                         strerror(-err));
     }
     f->nl = netlink_open(NETLINK_NETFILTER);
     err = f->nl != NULL ? install_first(f) : -errno;

@@ -86,10 +86,9 @@ static bool list_holds(struct hs_sim *s, uint32_t i, uint32_t running_n, bool is
         if (holder != NULL ? state == HS_MEMBER_OK && addr_of_text(m->ip) == holder->addr
                            : state != HS_MEMBER_OK && !is_reaped)
             continue;
-        snprintf(why, n, "node %u lists the %s member %.8s of host %u as %s at '%s'", i,
-                 holder != NULL ? "running" : "stopped", m->id.hex, fleet_id_of(s, &m->id)->node,
-                 hs_member_state_name(state), m->ip);
-        return false;
+        return hs_refuse(why, n, "node %u lists the %s member %.8s of host %u as %s at '%s'", i,
+                         holder != NULL ? "running" : "stopped", m->id.hex,
+                         fleet_id_of(s, &m->id)->node, hs_member_state_name(state), m->ip);
     }
     snprintf(why, n, "node %u lists %u of %u running members", i, ok_n, running_n);
     return ok_n == running_n;
@@ -120,8 +119,7 @@ bool fleet_serves(struct hs_sim *s, const uint8_t *set, const uint8_t *asked, ch
             if (ix != HS_TOPO_NONE &&
                 (t->nodes[ix].is_kept || hs_topo_member_state(&t->nodes[ix]) == HS_MEMBER_OK))
                 continue;
-            snprintf(why, n, "node %u has dropped node %u", i, host);
-            return false;
+            return hs_refuse(why, n, "node %u has dropped node %u", i, host);
         }
     }
     return true;

@@ -56,9 +56,9 @@ static bool is_informed(const struct hs_sim *s, uint32_t i, char *why, size_t n)
         uint32_t missing_n = p->last - p->receipts[i].excused - p->receipts[i].later_n;
         lacking_n += missing_n;
         if (lacking_n > s->nodes[i].listener.counted_n) {
-            snprintf(why, n, "node %u lacks %u messages of node %u, and has not reported them", i,
-                     missing_n, from);
-            return false;
+            return hs_refuse(why, n,
+                             "node %u lacks %u messages of node %u, and has not reported them", i,
+                             missing_n, from);
         }
     }
     return s->nodes[i].listener.is_connected;

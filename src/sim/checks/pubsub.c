@@ -129,9 +129,8 @@ bool pubsub_complete(const struct hs_sim *s, const uint8_t *receivers, char *why
         for (uint32_t i = 0; owed_n > 0 && i < s->n; i++) {
             if (i != from && receivers[i] != 0 && s->nodes[i].running &&
                 p->receipts[i].owed_n != owed_n) {
-                snprintf(why, n, "node %u has %u of the %u messages of node %u", i,
-                         p->receipts[i].owed_n, owed_n, from);
-                return false;
+                return hs_refuse(why, n, "node %u has %u of the %u messages of node %u", i,
+                                 p->receipts[i].owed_n, owed_n, from);
             }
         }
     }
@@ -163,10 +162,8 @@ static bool is_gapless(const struct hs_sim *s, uint32_t i, bool may_count, char 
         uint32_t aged = s->now - p->aging_at >= 2 * (int64_t)AGE_US ? p->last : p->aged;
         missed_n += r->missed_n;
         if (s->nodes[from].running && p->life == s->nodes[from].life && r->due != 0 &&
-            r->due <= aged) {
-            snprintf(why, n, "node %u still lacks message %u of node %u", i, r->due, from);
-            return false;
-        }
+            r->due <= aged)
+            return hs_refuse(why, n, "node %u still lacks message %u of node %u", i, r->due, from);
     }
     snprintf(why, n, "node %u has missed %llu messages, and counted %llu", i,
              (unsigned long long)missed_n, (unsigned long long)losses_counted(s, i));
@@ -195,10 +192,8 @@ bool pubsub_published(const struct hs_sim *s, const uint8_t *publishers, int64_t
 {
     for (uint32_t i = 0; i < s->n; i++) {
         uint32_t last = s->nodes[i].publisher.last;
-        if (publishers[i] != 0 && (last < min || last > max)) {
-            snprintf(why, n, "node %u has published %u messages", i, last);
-            return false;
-        }
+        if (publishers[i] != 0 && (last < min || last > max))
+            return hs_refuse(why, n, "node %u has published %u messages", i, last);
     }
     return true;
 }
@@ -245,9 +240,8 @@ static bool is_balanced(const struct hs_sim *s, uint32_t i, char *why, size_t n)
 
         least_n += from != i && owed_n > r->accounted_n ? owed_n - r->accounted_n : 0;
         if (least_n > unnamed_n || r->accounted_n > p->last) {
-            snprintf(why, n, "node %u accounts for %u of the %u messages of node %u", i,
-                     r->accounted_n, owed_n, from);
-            return false;
+            return hs_refuse(why, n, "node %u accounts for %u of the %u messages of node %u", i,
+                             r->accounted_n, owed_n, from);
         }
         most_n += from != i || r->is_late ? p->last - r->accounted_n : 0;
     }
@@ -264,10 +258,8 @@ bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why
 
     for (uint32_t i = 0; i < s->n; i++) {
         const struct publisher *p = &s->nodes[i].publisher;
-        if (p->waiting_n > 0) {
-            snprintf(why, n, "%u messages of node %u still wait", p->waiting_n, i);
-            return false;
-        }
+        if (p->waiting_n > 0)
+            return hs_refuse(why, n, "%u messages of node %u still wait", p->waiting_n, i);
         any = any || p->receipts != NULL;
         if (receivers[i] != 0 && s->nodes[i].running && !is_balanced(s, i, why, n))
             return false;

@@ -29,9 +29,8 @@ static bool were_never_held(const struct hs_sim *s, const uint8_t *set, char *wh
 {
     for (uint32_t i = 0; i < s->n; i++) {
         if (set[i] != 0 && s->nodes[i].held_at != 0) {
-            snprintf(why, n, "node %u held itself down at %lld ms", i,
-                     (long long)(s->nodes[i].held_at / MS));
-            return false;
+            return hs_refuse(why, n, "node %u held itself down at %lld ms", i,
+                             (long long)(s->nodes[i].held_at / MS));
         }
     }
     return true;

@@ -99,10 +99,8 @@ bool steadiness_holds(const struct hs_sim *s, const struct words *w, bool *known
                  (long long)spread.p99_ms);
         return spread.records_n > 0 && spread.p99_ms < limit;
     }
-    if (m->hosts == NULL) {
-        snprintf(why, n, "no `blame` statement has started the measurement");
-        return false;
-    }
+    if (m->hosts == NULL)
+        return hs_refuse(why, n, "no `blame` statement has started the measurement");
     if (is(w->w[0], "changes")) {
         snprintf(why, n, "a member changed %u times", m->changes_max);
         return m->changes_max < limit;

@@ -10,19 +10,16 @@ struct asked {
     size_t why_n;
 };
 
-static void because(const struct asked *q, const char *text, uint32_t node)
+static bool because(const struct asked *q, const char *text, uint32_t node)
 {
-    snprintf(q->why, q->why_n, "node %u %s", node, text);
+    return hs_refuse(q->why, q->why_n, "node %u %s", node, text);
 }
 
 static bool all_ok(struct asked *q)
 {
-    for (uint32_t i = 0; i < q->s->n; i++) {
-        if (q->s->nodes[i].running && !q->s->nodes[i].ok) {
-            because(q, "says the cluster is down", i);
-            return false;
-        }
-    }
+    for (uint32_t i = 0; i < q->s->n; i++)
+        if (q->s->nodes[i].running && !q->s->nodes[i].ok)
+            return because(q, "says the cluster is down", i);
     return true;
 }
 
@@ -37,10 +34,8 @@ static bool marked(struct asked *q, uint32_t mask, bool has)
 
         for (uint32_t i = 0; t != NULL && i < s->n; i++) {
             uint32_t flags = q->set[i] == 0 || i == by ? HS_NIL : view_flags(s, t, i);
-            if (flags != HS_NIL && ((flags & mask) != 0) != has) {
-                because(q, has ? "does not think so" : "thinks otherwise", by);
-                return false;
-            }
+            if (flags != HS_NIL && ((flags & mask) != 0) != has)
+                return because(q, has ? "does not think so" : "thinks otherwise", by);
         }
     }
     return true;
@@ -51,12 +46,9 @@ static bool known_to_nobody(struct asked *q)
     for (uint32_t by = 0; by < q->s->n; by++) {
         const struct hs_topo *t = q->s->nodes[by].running ? view_of(q->s, by) : NULL;
 
-        for (uint32_t i = 0; t != NULL && i < q->s->n; i++) {
-            if (q->set[i] != 0 && i != by && view_flags(q->s, t, i) != 0) {
-                because(q, "still knows it", by);
-                return false;
-            }
-        }
+        for (uint32_t i = 0; t != NULL && i < q->s->n; i++)
+            if (q->set[i] != 0 && i != by && view_flags(q->s, t, i) != 0)
+                return because(q, "still knows it", by);
     }
     return true;
 }
@@ -81,12 +73,9 @@ static uint32_t size_of(const struct asked *q)
 
 static bool never_failed(struct asked *q)
 {
-    for (uint32_t i = 0; i < q->s->n; i++) {
-        if (q->set[i] != 0 && q->s->accused[i] != 0) {
-            because(q, "was marked FAIL", i);
-            return false;
-        }
-    }
+    for (uint32_t i = 0; i < q->s->n; i++)
+        if (q->set[i] != 0 && q->s->accused[i] != 0)
+            return because(q, "was marked FAIL", i);
     return true;
 }
 
@@ -103,10 +92,8 @@ static bool owned(struct asked *q)
             continue;
         const struct hs_topo *t = view_of(q->s, by);
         uint16_t owner = t->owner[slot];
-        if (owner == HS_TOPO_NONE || ids_find(q->s, &t->nodes[owner].id) != (uint32_t)node) {
-            because(q, "thinks otherwise", by);
-            return false;
-        }
+        if (owner == HS_TOPO_NONE || ids_find(q->s, &t->nodes[owner].id) != (uint32_t)node)
+            return because(q, "thinks otherwise", by);
     }
     return true;
 }
@@ -156,10 +143,8 @@ static bool sound(struct asked *q)
     for (uint32_t by = 0; by < q->s->n; by++) {
         const char *what =
             q->s->nodes[by].running ? oddity(view_of(q->s, by), q->s->opts.node_timeout_ms) : NULL;
-        if (what != NULL) {
-            because(q, what, by);
-            return false;
-        }
+        if (what != NULL)
+            return because(q, what, by);
     }
     return true;
 }
@@ -215,12 +200,9 @@ static bool has_few_links(struct asked *q)
     if (!words_number(q->w->w[q->w->n - 1], &bound) ||
         !sets_read(q->s, q->w->w + 2, q->w->n - 4, q->set))
         return false;
-    for (uint32_t i = 0; i < q->s->n; i++) {
-        if (q->set[i] != 0 && q->s->nodes[i].ends_n >= bound) {
-            snprintf(q->why, q->why_n, "node %u has %u links", i, q->s->nodes[i].ends_n);
-            return false;
-        }
-    }
+    for (uint32_t i = 0; i < q->s->n; i++)
+        if (q->set[i] != 0 && q->s->nodes[i].ends_n >= bound)
+            return hs_refuse(q->why, q->why_n, "node %u has %u links", i, q->s->nodes[i].ends_n);
     return true;
 }
 
@@ -243,10 +225,8 @@ static bool dates_outage(struct asked *q)
                 continue;
             int64_t began_ms = hs_topo_last_alive_ms(n);
             int64_t off_us = (t->taken_ms - began_ms) * MS - (s->now - s->nodes[node].stopped_at);
-            if (began_ms != 0 && (off_us > error_us || off_us < -error_us)) {
-                because(q, "reports another start", by);
-                return false;
-            }
+            if (began_ms != 0 && (off_us > error_us || off_us < -error_us))
+                return because(q, "reports another start", by);
             is_sparse = true;
             is_reported = is_reported || began_ms != 0;
         }
@@ -289,12 +269,9 @@ static bool about_all(struct asked *q, bool *known)
     }
     if (word_is(q, 0, "knows") && q->w->n == 3 && words_number(q->w->w[2], &n) &&
         sets_read(q->s, q->w->w + 1, 1, q->set)) {
-        for (uint32_t i = 0; i < q->s->n; i++) {
-            if (q->set[i] != 0 && q->s->nodes[i].running && view_known(q->s, i) != n) {
-                because(q, "knows another number", i);
-                return false;
-            }
-        }
+        for (uint32_t i = 0; i < q->s->n; i++)
+            if (q->set[i] != 0 && q->s->nodes[i].running && view_known(q->s, i) != n)
+                return because(q, "knows another number", i);
         return true;
     }
     *known = false;
@@ -341,12 +318,9 @@ static bool about_nodes(struct asked *q, bool *known)
         return masters_among(q) == size_of(q);
     if (word_is(q, 0, "replica") && word_is(q, 2, "of") && words_number(q->w->w[3], &of) &&
         sets_read(q->s, q->w->w + 1, 1, q->set)) {
-        for (uint32_t i = 0; i < q->s->n; i++) {
-            if (q->set[i] != 0 && view_master_of(q->s, i) != (uint32_t)of) {
-                because(q, "is not", i);
-                return false;
-            }
-        }
+        for (uint32_t i = 0; i < q->s->n; i++)
+            if (q->set[i] != 0 && view_master_of(q->s, i) != (uint32_t)of)
+                return because(q, "is not", i);
         return true;
     }
     *known = false;

@@ -244,26 +244,23 @@ bool moves_settled(struct hs_sim *s, char *why, size_t n)
 {
     uint32_t lost = races_lost_slot(s);
 
-    if (lost != HS_NIL) {
-        snprintf(why, n, "no node claims slot %u", lost);
-        return false;
-    }
+    if (lost != HS_NIL)
+        return hs_refuse(why, n, "no node claims slot %u", lost);
     for (uint32_t i = 0; i < s->n; i++) {
         if (!s->nodes[i].running)
             continue;
         const struct hs_topo *t = view_of(s, i);
         uint32_t shard = races_shard(s, &t->nodes[0]);
         if (t->migrating_n + t->importing_n > 0) {
-            snprintf(why, n, "node %u has slot %u open", i,
-                     (t->migrating_n > 0 ? t->migrating : t->importing)[0].slot);
-            return false;
+            return hs_refuse(why, n, "node %u has slot %u open", i,
+                             (t->migrating_n > 0 ? t->migrating : t->importing)[0].slot);
         }
         for (uint32_t slot = 0; slot < HS_SLOTS; slot++) {
             const struct given *g = &s->given[slot];
             if (t->owner[slot] == 0 && !moves_may_own(g, shard)) {
-                snprintf(why, n, "node %u has slot %u, which was given to the shard of node %u", i,
-                         slot, g->to - 1);
-                return false;
+                return hs_refuse(why, n,
+                                 "node %u has slot %u, which was given to the shard of node %u", i,
+                                 slot, g->to - 1);
             }
         }
     }

@@ -44,8 +44,7 @@ bool hs_commands_check_renamed(const struct hs_conf *conf, struct hs_conf_result
             continue;
         const struct commands_cmd *top = commands_find(&(struct hs_arg){x->name, strlen(x->name)});
         HS_ASSERT(top != NULL);
-        bool is_disabled = top->subs == commands_debug_subs && !conf->enable_debug_command &&
-                           !conf->enable_debug_local;
+        bool is_disabled = top->subs == commands_debug_subs && conf->debug_access == HS_DEBUG_NO;
         if (is_disabled || !find_user(conf, top, user))
             continue;
         bool has_line = hs_conf_user(conf, user, strlen(user)) != NULL;

@@ -7,7 +7,7 @@ static bool debug_allowed(struct call *c)
 {
     const struct hs_conf *conf = &c->view->conf;
     bool local = c->s->info.loopback || c->s->info.unix_socket;
-    if (conf->enable_debug_command || (conf->enable_debug_local && local))
+    if (conf->debug_access == HS_DEBUG_YES || (conf->debug_access == HS_DEBUG_LOCAL && local))
         return true;
     commands_error(c->s, "ERR DEBUG command not allowed. If the enable-debug-command option is set "
                          "to \"local\", you can run it from a local connection, otherwise you need "

@@ -440,7 +440,7 @@ START_TEST(shutdown_and_sleep_go_to_the_owner)
     fake.ops.drop(fake.ops.ctx, fake.held);
     fake.hold = false;
     reopen(); /* a request is dropped when its client has gone */
-    fake.view.conf.enable_debug_local = true;
+    fake.view.conf.debug_access = HS_DEBUG_LOCAL;
     ck_reply("debug sleep 0.25", "+OK\r\n");
     ck_assert_int_eq(fake.kind, HS_REQ_SLEEP);
 }
