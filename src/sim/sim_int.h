@@ -240,7 +240,6 @@ struct node {
     bool ok;             /* as it said last */
     uint64_t hash_version, hash; /* of its view */
     uint16_t last_err;
-    int64_t last_number;
     struct answer answer; /* the mover's last one */
 };
 
@@ -253,7 +252,6 @@ struct step {
     int64_t every;  /* happens again after so long; 0: once */
     int64_t until;  /* the latest time of a repetition */
     char text[HS_SIM_LINE_MAX];
-    bool done;
 };
 
 struct words {
@@ -325,6 +323,13 @@ struct hs_sim {
     char error[HS_SIM_ERROR_MAX];
     char line[2048];
 };
+
+/* Passes on new memory. A run cannot go on without it. */
+static inline void *must(void *memory)
+{
+    HS_ASSERT(memory != NULL);
+    return memory;
+}
 
 /* heap.c */
 bool heap_init(struct heap *h, uint32_t max);
@@ -448,6 +453,8 @@ void trace_hash(struct hs_sim *s, uint64_t word);
 /* words.c, sets.c */
 void words_split(const char *text, struct words *w);
 bool words_number(const char *word, int64_t *n);
+/* Removes N or FIRST-LAST from the start of the word. */
+bool words_range(const char **word, int64_t max, int64_t *first, int64_t *last);
 bool words_time(const char *word, int64_t *us);
 bool sets_read(struct hs_sim *s, const char *const *w, uint32_t n, uint8_t *set);
 

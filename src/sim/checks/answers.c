@@ -37,16 +37,13 @@ void answers_start(struct hs_sim *s)
     if (a->hosts != NULL || s->opts.reap_after_ms == 0)
         return;
     a->members_max = 2 * s->n + REPLACEMENTS_MAX;
-    a->hosts = hs_reserve(s->n * sizeof(*a->hosts));
-    a->members = hs_reserve(a->members_max * sizeof(*a->members));
-    a->reaches = hs_reserve((size_t)s->n * a->members_max * sizeof(*a->reaches));
-    a->place = hs_reserve(a->members_max * sizeof(*a->place));
-    a->member_at = hs_reserve(s->core_opts.nodes_max * sizeof(*a->member_at));
-    a->listed_in = hs_reserve((size_t)s->n * INSTANCE_SLOTS * sizeof(*a->listed_in));
-    a->is_witness = hs_reserve((size_t)s->n * s->n * sizeof(*a->is_witness));
-    HS_ASSERT(a->is_witness != NULL);
-    HS_ASSERT(a->hosts != NULL && a->members != NULL && a->reaches != NULL && a->place != NULL &&
-              a->member_at != NULL && a->listed_in != NULL);
+    a->hosts = must(hs_reserve(s->n * sizeof(*a->hosts)));
+    a->members = must(hs_reserve(a->members_max * sizeof(*a->members)));
+    a->reaches = must(hs_reserve((size_t)s->n * a->members_max * sizeof(*a->reaches)));
+    a->place = must(hs_reserve(a->members_max * sizeof(*a->place)));
+    a->member_at = must(hs_reserve(s->core_opts.nodes_max * sizeof(*a->member_at)));
+    a->listed_in = must(hs_reserve((size_t)s->n * INSTANCE_SLOTS * sizeof(*a->listed_in)));
+    a->is_witness = must(hs_reserve((size_t)s->n * s->n * sizeof(*a->is_witness)));
     for (uint32_t i = 0; i < s->n; i++) /* the catalogs need the members' names from now on */
         snapshots_fini(&s->nodes[i].snapshots);
 }

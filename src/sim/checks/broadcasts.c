@@ -17,11 +17,10 @@ void broadcasts_start(struct hs_sim *s)
     struct broadcasts *b = &s->broadcasts;
 
     broadcasts_fini(b);
-    b->v = hs_reserve(MESSAGES_MAX * sizeof(*b->v));
-    b->index = hs_reserve(INDEX_PLACES * sizeof(*b->index));
-    b->arrivals = hs_reserve((size_t)MESSAGES_MAX * s->n * sizeof(*b->arrivals));
-    b->zone_copies = hs_reserve((s->opts.zones_n + 1) * sizeof(*b->zone_copies));
-    HS_ASSERT(b->v != NULL && b->index != NULL && b->arrivals != NULL && b->zone_copies != NULL);
+    b->v = must(hs_reserve(MESSAGES_MAX * sizeof(*b->v)));
+    b->index = must(hs_reserve(INDEX_PLACES * sizeof(*b->index)));
+    b->arrivals = must(hs_reserve((size_t)MESSAGES_MAX * s->n * sizeof(*b->arrivals)));
+    b->zone_copies = must(hs_reserve((s->opts.zones_n + 1) * sizeof(*b->zone_copies)));
 }
 
 void broadcasts_fini(struct broadcasts *b)

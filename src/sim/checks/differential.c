@@ -32,9 +32,8 @@ static void find_shards(struct hs_sim *s, uint32_t *shards)
 
 static void compare(struct hs_sim *s, struct hs_sim *full)
 {
-    uint32_t *shards = hs_alloc(2 * sizeof(*shards) * HS_SLOTS);
+    uint32_t *shards = must(hs_alloc(2 * sizeof(*shards) * HS_SLOTS));
 
-    HS_ASSERT(shards != NULL);
     for (uint32_t i = 0; i < s->n; i++)
         if (had_to_be_replaced(full, i) && s->nodes[i].replaced_at == 0)
             violation(s, i, "is replaced only in a full mesh");

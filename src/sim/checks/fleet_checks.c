@@ -15,8 +15,7 @@ struct fleet_id *fleet_id_of(struct hs_sim *s, const struct hs_node_id *id)
     uint32_t k = (uint32_t)(key >> 32) % IDS_MAX;
 
     if (s->fleet_ids == NULL)
-        s->fleet_ids = hs_reserve(IDS_MAX * sizeof(*s->fleet_ids));
-    HS_ASSERT(s->fleet_ids != NULL);
+        s->fleet_ids = must(hs_reserve(IDS_MAX * sizeof(*s->fleet_ids)));
     for (uint32_t n = 0; s->fleet_ids[k].key != 0 && s->fleet_ids[k].key != key; n++) {
         HS_ASSERT(n < IDS_MAX);
         k = (k + 1) % IDS_MAX;

@@ -81,10 +81,9 @@ bool gaps_hold(struct hs_sim *s, const struct words *w, bool *known, char *why, 
 {
     bool asks_losses = is(w->w[0], "informed"), asks_alarms = is(w->w[1], "alarms");
     uint32_t set_at = asks_losses ? 2 : is(w->w[0], "cut-off") ? 1 : 0;
-    uint8_t *set = hs_alloc(s->n);
+    uint8_t *set = must(hs_alloc(s->n));
     bool holds = true;
 
-    HS_ASSERT(set != NULL);
     *known =
         s->opts.reap_after_ms != 0 && (set_at > 0 ? sets_read(s, w->w + set_at, w->n - set_at, set)
                                                   : asks_alarms || is(w->w[1], "cut-offs"));

@@ -79,8 +79,7 @@ static void sent_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t to)
                   (unsigned long long)(p->is_sparse ? epoch : p->voted_epoch));
     }
     if (p->votes == NULL)
-        p->votes = hs_alloc(VOTES_KEPT * sizeof(*p->votes));
-    HS_ASSERT(p->votes != NULL);
+        p->votes = must(hs_alloc(VOTES_KEPT * sizeof(*p->votes)));
     p->votes[p->votes_n++ % VOTES_KEPT] = (struct vote){epoch, to};
     p->voted_epoch = larger(p->voted_epoch, epoch);
     check_durable(s, i, "a vote in epoch", epoch, p->boot_vote, k == NULL ? 0 : k->vote_epoch);

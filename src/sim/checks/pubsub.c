@@ -17,8 +17,7 @@ static void begin_process(struct hs_sim *s, uint32_t from)
     struct publisher *p = &s->nodes[from].publisher;
 
     if (p->receipts == NULL) {
-        p->receipts = hs_alloc(s->n * sizeof(*p->receipts));
-        HS_ASSERT(p->receipts != NULL);
+        p->receipts = must(hs_alloc(s->n * sizeof(*p->receipts)));
         for (uint32_t i = 0; i < s->n; i++)
             p->receipts[i].is_late = !view_is_member(s, i);
     }

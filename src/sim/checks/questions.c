@@ -49,9 +49,8 @@ struct question *questions_started(struct hs_sim *s, uint32_t i, enum question_k
 {
     const struct hs_topo *view = view_of(s, i);
     size_t size = sizeof(struct question) + view->nodes_n * sizeof(struct truth);
-    struct question *q = hs_alloc(size + s->n);
+    struct question *q = must(hs_alloc(size + s->n));
 
-    HS_ASSERT(q != NULL);
     *q = (struct question){.older = s->questions,
                            .kind = kind,
                            .asker = i,
@@ -293,9 +292,8 @@ bool questions_hold(struct hs_sim *s, const struct words *w, bool *known, char *
     }
     if (!is(w->w[0], "verdict"))
         return false;
-    uint8_t *set = hs_alloc(s->n);
+    uint8_t *set = must(hs_alloc(s->n));
 
-    HS_ASSERT(set != NULL);
     *known = sets_read(s, w->w + 3, w->n - 3, set);
     bool holds = *known && has_verdict(s, set, w->w[1], why, n);
 

@@ -148,8 +148,7 @@ bool races_explain(struct hs_sim *s)
     struct {
         uint32_t owners[HS_SLOTS];
         bool wrong[HS_SLOTS];
-    } *found = hs_alloc(sizeof(*found));
-    HS_ASSERT(found != NULL);
+    } *found = must(hs_alloc(sizeof(*found)));
     find_wrong(s, found->owners, found->wrong);
     for (uint32_t slot = 0; slot < HS_SLOTS; slot++) {
         wrong_n += found->wrong[slot];

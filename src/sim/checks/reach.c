@@ -52,10 +52,9 @@ static void spread(const struct hs_sim *s, struct island *all, uint32_t *queue, 
 
 static struct island *find_islands(const struct hs_sim *s)
 {
-    struct island *all = hs_alloc(s->n * sizeof(*all));
-    uint32_t *queue = hs_alloc(s->n * sizeof(*queue));
+    struct island *all = must(hs_alloc(s->n * sizeof(*all)));
+    uint32_t *queue = must(hs_alloc(s->n * sizeof(*queue)));
 
-    HS_ASSERT(all != NULL && queue != NULL);
     for (uint32_t i = 0; i < s->n; i++)
         all[i].first = HS_NIL;
     for (uint32_t i = 0; i < s->n; i++)

@@ -85,12 +85,12 @@ static bool differ(const struct hs_sim *s, const struct replies *a, const struct
 
 bool replies_alike(struct hs_sim *s, char *why, size_t n)
 {
-    struct replies *first = hs_alloc(replies_size(s)), *other = hs_alloc(replies_size(s));
+    struct replies *first = must(hs_alloc(replies_size(s))),
+                   *other = must(hs_alloc(replies_size(s)));
     uint32_t first_by = HS_NIL;
     char what[HS_SIM_LINE_MAX];
     bool is_alike = true;
 
-    HS_ASSERT(first != NULL && other != NULL);
     for (uint32_t by = 0; by < s->n && is_alike; by++) {
         if (!s->nodes[by].running)
             continue;
@@ -121,10 +121,9 @@ static bool had_failure(const struct hs_sim *s, uint32_t i)
 
 void replies_compare(struct hs_sim *s, const struct hs_sim *full)
 {
-    uint8_t *fields_n = hs_alloc(s->n);
+    uint8_t *fields_n = must(hs_alloc(s->n));
     char what[HS_SIM_LINE_MAX];
 
-    HS_ASSERT(fields_n != NULL);
     HS_ASSERT(s->replies != NULL && full->replies != NULL);
     for (uint32_t i = 0; i < s->n; i++)
         fields_n[i] = had_failure(s, i) || had_failure(full, i) ? ROLE : EPOCH;

@@ -17,9 +17,8 @@ void spread_start(struct hs_sim *s)
     struct spread *p = &s->spread;
 
     spread_fini(p);
-    p->news = hs_reserve(NEWS_MAX * sizeof(*p->news));
-    p->knows = hs_reserve((size_t)NEWS_MAX * s->n);
-    HS_ASSERT(p->news != NULL && p->knows != NULL);
+    p->news = must(hs_reserve(NEWS_MAX * sizeof(*p->news)));
+    p->knows = must(hs_reserve((size_t)NEWS_MAX * s->n));
     p->started_at = s->now;
 }
 

@@ -12,8 +12,7 @@ void steadiness_start(struct hs_sim *s, const uint8_t *faulty)
     struct steadiness *m = &s->steadiness;
 
     hs_free(m->hosts);
-    *m = (struct steadiness){.hosts = hs_alloc(s->n * sizeof(*m->hosts))};
-    HS_ASSERT(m->hosts != NULL);
+    *m = (struct steadiness){.hosts = must(hs_alloc(s->n * sizeof(*m->hosts)))};
     for (uint32_t i = s->n; i-- > 0;) {
         m->hosts[i].is_faulty = faulty[i] != 0;
         if (faulty[i] == 0 && m->watchers_n < WATCHERS_MAX)

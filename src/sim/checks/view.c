@@ -359,11 +359,10 @@ static bool is_settled(const struct hs_topo_node *owner, uint8_t roles)
  * was away may never have heard of masters that died meanwhile, and thinks better of it. */
 bool view_replaced(struct hs_sim *s, char *why, size_t n)
 {
-    uint8_t *roles = hs_alloc(s->n);
+    uint8_t *roles = must(hs_alloc(s->n));
     uint32_t owners[HS_SLOTS], first = HS_NIL;
     bool possible = false, hopeless = false, replaced = true;
 
-    HS_ASSERT(roles != NULL);
     find_roles(s, roles);
     for (uint32_t i = 0; i < s->n; i++) {
         if (!s->nodes[i].running)

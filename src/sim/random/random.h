@@ -35,5 +35,9 @@ void random_operators_scenario(struct writer *w, uint64_t seed);
 void random_broadcast_scenario(struct writer *w, uint64_t seed);
 void random_shortage_scenario(struct writer *w, uint64_t seed);
 void random_streams_scenario(struct writer *w, uint64_t seed);
+void random_asks_scenario(struct writer *w, uint64_t seed);
+void random_publishers_scenario(struct writer *w, uint64_t seed);
+void random_restarts_scenario(struct writer *w, uint64_t seed);
+void random_zones_scenario(struct writer *w, uint64_t seed);
 
 #endif

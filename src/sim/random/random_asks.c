@@ -3,7 +3,7 @@
  * Surveys run all the time, and the checker judges each result. Every fault also follows a poll by
  * a few link delays. The members that the fault spares must confirm that poll.
  */
-#include "random_asks.h"
+#include "random/random.h"
 
 enum {
     FIRST_MS = 12000, /* by then the fleet has formed */

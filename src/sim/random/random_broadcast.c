@@ -3,10 +3,7 @@
  * The first nodes publish and never fail. After each fault, and before it is healed, every node
  * that the publishers can reach must have every message.
  */
-#include "random_asks.h"
-#include "random_publishers.h"
-#include "random_restarts.h"
-#include "random_zones.h"
+#include "random/random.h"
 
 enum {
     PUBLISHERS = 3,

@@ -6,7 +6,7 @@
  * A publisher that crashes may lose its last messages unnoticed. The last third of the members may
  * crash, and those members publish only at calm times.
  */
-#include "random_publishers.h"
+#include "random/random.h"
 
 enum {
     FIRST_MS = 12000, /* by then the fleet has formed */

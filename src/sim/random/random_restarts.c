@@ -3,7 +3,7 @@
  * The faults slow no receiver, so checks/waits.c lets no publisher wait. A wrong position shows
  * only in a stream that is longer than its publisher's window, so the load begins well before them.
  */
-#include "random_restarts.h"
+#include "random/random.h"
 
 enum {
     FIRST_MS = 8000, /* by then the fleet has formed */

@@ -3,7 +3,7 @@
  * The first burst meets no fault, so it must cross about once, and at the link's pace. Hosts then
  * fail or restart in the middle of further bursts, while tags change. The first hosts never fail.
  */
-#include "random_zones.h"
+#include "random/random.h"
 
 enum {
     FIRST_MS = 18000, /* by then the streams have their trees */

@@ -17,15 +17,12 @@ static bool node_word(const struct hs_sim *s, const char *word, struct hs_node_i
 
 bool command_slots(const char *word, struct hs_slot_range *r)
 {
-    char *end;
-    unsigned long first = strtoul(word, &end, 10), last = first;
+    int64_t first, last;
 
-    if (end == word || (*end != '-' && *end != '\0'))
+    if (!words_range(&word, HS_SLOTS - 1, &first, &last))
         return false;
-    if (*end == '-')
-        last = strtoul(end + 1, &end, 10);
     *r = (struct hs_slot_range){(uint16_t)first, (uint16_t)last};
-    return *end == '\0' && first <= last && last < HS_SLOTS;
+    return *word == '\0';
 }
 
 static const struct {
@@ -187,14 +184,13 @@ static void tell_forget(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd, const 
 /* "command SET WHAT [...]"; with "try" it is no matter if a node refuses. */
 bool command_apply(struct hs_sim *s, struct words *w)
 {
-    uint8_t *set = hs_alloc(2 * (size_t)s->n);
+    uint8_t *set = must(hs_alloc(2 * (size_t)s->n));
     struct hs_slot_range range = {0};
     struct hs_cmd cmd = {0};
     bool must = is(w->w[0], "command"), good;
     bool is_tag = is(w->w[2], "tag") || is(w->w[2], "untag");
     char tags[HS_TAGS_SIZE];
 
-    HS_ASSERT(set != NULL);
     good = w->n >= 3 && sets_read(s, w->w + 1, 1, set) &&
            (is_tag ? tags_command(w, 2, &cmd, tags) : build(s, w, &cmd, &range));
     if (good && cmd.type == HS_CMD_FORGET) {

@@ -330,10 +330,10 @@ static bool about_nodes(struct asked *q, bool *known)
 bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
 {
     struct words w;
-    struct asked q = {.s = s, .w = &w, .why = why, .why_n = n, .set = hs_alloc(2 * (size_t)s->n)};
+    struct asked q = {
+        .s = s, .w = &w, .why = why, .why_n = n, .set = must(hs_alloc(2 * (size_t)s->n))};
     bool known, holds, negated;
 
-    HS_ASSERT(q.set != NULL);
     q.asked = q.set + s->n;
     words_split(text, &w);
     negated = strcmp(w.w[0], "not") == 0;

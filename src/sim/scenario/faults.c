@@ -173,11 +173,10 @@ static bool is_fault(const char *verb)
 
 bool faults_apply(struct hs_sim *s, struct words *w)
 {
-    uint8_t *set = hs_alloc(2 * (size_t)s->n);
+    uint8_t *set = must(hs_alloc(2 * (size_t)s->n));
     const char *verb = w->w[0];
     bool known;
 
-    HS_ASSERT(set != NULL);
     if (s->answers.hosts != NULL)
         reach_update(s); /* a pause may have ended since the last check */
     if (is_fault(verb))

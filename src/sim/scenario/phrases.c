@@ -6,6 +6,8 @@
  */
 #include "sim_int.h"
 
+#include "hearsay/buffer.h"
+
 /* LIST is a set of one word, and AMOUNT what slow, clog, flaky and lossy each take. */
 static const char *const forms[] = {
     "kill SET",
@@ -239,24 +241,23 @@ static void explain(const struct hs_sim *s, const struct words *w, char *why, si
     uint32_t topic = topic_of(w);
     struct words form;
     bool nodes = false;
-    size_t len = 0;
+    struct hs_buffer out = hs_buffer_fixed(why, n);
 
-    for (uint32_t k = 0; k < FORMS && len < n; k++) {
+    for (uint32_t k = 0; k < FORMS; k++) {
         words_split(forms[k], &form);
         if (is(form.w[0], w->w[0]) && is(form.w[topic], w->w[topic])) {
-            len += (size_t)snprintf(why + len, n - len, "%s%s", len == 0 ? "expected " : ", or ",
-                                    forms[k]);
+            hs_buffer_printf(&out, "%s%s", out.n == 0 ? "expected " : ", or ", forms[k]);
             nodes = nodes || strstr(forms[k], "SET") != NULL || strstr(forms[k], "LIST") != NULL ||
                     strstr(forms[k], "NODE") != NULL;
         }
     }
-    if (len == 0 && w->n <= topic) {
+    if (out.n == 0 && w->n <= topic) {
         snprintf(why, n, "the statement is incomplete (see --help)");
-    } else if (len == 0) {
+    } else if (out.n == 0) {
         static const char *const topics[] = {"action", "expectation", "command"};
         snprintf(why, n, "\"%s\" is not a known %s (see --help)", w->w[topic], topics[topic]);
-    } else if (nodes && len < n) {
-        snprintf(why + len, n - len, "; there are nodes 0 to %u (see --help)", s->n - 1);
+    } else if (nodes) {
+        hs_buffer_printf(&out, "; there are nodes 0 to %u (see --help)", s->n - 1);
     }
 }
 

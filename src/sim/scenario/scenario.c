@@ -7,113 +7,78 @@
  */
 #include "sim_int.h"
 
-#include <stdlib.h>
-
 /* Copies the next phrase and returns what follows it; NULL at the end. */
 static const char *next_phrase(const char *p, char out[HS_SIM_LINE_MAX])
 {
-    size_t len;
-
     if (*p == '\0')
         return NULL;
-    len = strcspn(p, "\n;");
-    const char *hash = memchr(p, '#', len);
-    if (hash != NULL) { /* a remark goes to the end of its line, semicolons and all */
-        size_t rest = strcspn(hash, "\n");
-        len = (size_t)(hash - p);
-        snprintf(out, HS_SIM_LINE_MAX, "%.*s", (int)len, p);
-        p = hash + rest;
-        return *p == '\0' ? p : p + 1;
-    }
+    size_t len = strcspn(p, "\n;#");
     snprintf(out, HS_SIM_LINE_MAX, "%.*s", (int)len, p);
     p += len;
+    if (*p == '#') /* a remark goes to the end of its line, semicolons and all */
+        p += strcspn(p, "\n");
     return *p == '\0' ? p : p + 1;
 }
 
-_Static_assert(HS_SIM_NODES_MAX == 8192, "as option() says");
+_Static_assert(HS_SIM_NODES_MAX == 8192, "as the options say");
 
-static bool read_percent(const char *word, uint32_t *percent)
+enum option_kind { NUMBER, TIME_US, TIME_MS, PERCENT, BANDWIDTH };
+
+#define FIELD(name) offsetof(struct hs_sim_opts, name)
+#define ANY_MS ((int64_t)UINT32_MAX * MS + MS - 1)
+
+/* The options with a field of 32 bits. The limits of a time are in microseconds. */
+static const struct option {
+    const char *name;
+    enum option_kind kind;
+    size_t off;
+    int64_t min, max;
+    const char *wanted;
+} options[] = {
+    {"nodes", NUMBER, FIELD(nodes), 1, HS_SIM_NODES_MAX, "a number, 1 to 8192"},
+    {"masters", NUMBER, FIELD(masters), 1, HS_SIM_NODES_MAX, "a number, 1 to 8192"},
+    {"digests", NUMBER, FIELD(digest_nodes), 1, UINT32_MAX,
+     "the smallest cluster with digests, a number"},
+    {"frozen", NUMBER, FIELD(frozen_min), 1, UINT32_MAX,
+     "the fewest gossip entries that come from a frozen board, a number"},
+    {"mesh", NUMBER, FIELD(mesh_nodes), 2, HS_SIM_NODES_MAX,
+     "the smallest cluster with a sparse mesh, 2 to 8192"},
+    {"full", PERCENT, FIELD(full_percent), 0, 100, "a share of the nodes, 0% to 100%"},
+    {"redis", PERCENT, FIELD(redis_percent), 0, 100, "a share of the nodes, 0% to 100%"},
+    {"timeout", TIME_MS, FIELD(node_timeout_ms), 10 * MS, NEVER, "10ms or more, such as 15s"},
+    {"fleet", TIME_MS, FIELD(reap_after_ms), SECOND, ANY_MS, "the reap time, such as 1h"},
+    {"handshake", TIME_US, FIELD(handshake_us), 1, SECOND,
+     "the CPU time of a TLS handshake, at most 1s"},
+    {"keep", TIME_MS, FIELD(keep_ms), SECOND, ANY_MS, "the service-hold-time, such as 40s"},
+    {"zones", NUMBER, FIELD(zones_n), 1, HS_SIM_NODES_MAX, "a number, 1 to 8192"},
+    {"skew", PERCENT, FIELD(skew_percent), 0, 100, "a share of the nodes, 0% to 100%"},
+    {"distance", TIME_US, FIELD(distance_us), 0, 10 * SECOND,
+     "the delay between two zones, at most 10s"},
+    {"interval", TIME_MS, FIELD(interval_ms), MS, SECOND, "the gossip-interval, 1ms to 1s"},
+    {"linger", TIME_MS, FIELD(linger_ms), 0, 100 * MS, "the broadcast-linger, 0ms to 100ms"},
+    {"buffer", NUMBER, FIELD(repair_mib), 2, HS_REPAIR_MIB,
+     "the repair buffer in MiB: 2, 4, 8, 16 or 32"},
+    {"uplink", BANDWIDTH, FIELD(uplink_kb_s), 1, UINT32_MAX,
+     "a host's bandwidth, such as 125000KB/s"},
+    {"bottleneck", BANDWIDTH, FIELD(bottleneck_kb_s), 1, UINT32_MAX,
+     "the bandwidth between two zones, such as 2500KB/s"},
+    {"queue", TIME_US, FIELD(queue_us), 0, 10 * SECOND, "the queue of the bottleneck, at most 10s"},
+    {NULL},
+};
+
+static bool set_option(const struct option *row, const char *value, struct hs_sim_opts *o)
 {
-    char *end;
-    unsigned long n = strtoul(word, &end, 10);
-
-    *percent = (uint32_t)n;
-    return end != word && is(end, "%") && n <= 100;
-}
-
-/* The part of option() for the options of a fleet. */
-static bool fleet_option(const struct words *w, struct hs_sim_opts *o, const char **wanted,
-                         bool *good)
-{
-    const char *name = w->w[0], *value = w->w[1];
-    int64_t n = 0;
-
-    if (is(name, "fleet")) {
-        *good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
-        *wanted = "the reap time, such as 1h";
-        o->reap_after_ms = (uint32_t)(n / MS);
-        o->is_slotless = true;
-    } else if (is(name, "handshake")) {
-        *good = words_time(value, &n) && n >= 1 && n <= SECOND;
-        *wanted = "the CPU time of a TLS handshake, at most 1s";
-        o->handshake_us = (uint32_t)n;
-    } else if (is(name, "keep")) {
-        *good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
-        *wanted = "the service-hold-time, such as 40s";
-        o->keep_ms = (uint32_t)(n / MS);
-    } else {
-        return false;
-    }
-    return true;
-}
-
-/* The part of option() for zones and traffic. */
-static bool network_option(const struct words *w, struct hs_sim_opts *o, const char **wanted,
-                           bool *good)
-{
-    const char *name = w->w[0], *value = w->w[1];
     enum rule_kind kind;
     int64_t n = 0;
+    bool good = row->kind == NUMBER      ? words_number(value, &n)
+                : row->kind == PERCENT   ? hs_number_shift(&value, 100, &n) && is(value, "%")
+                : row->kind == BANDWIDTH ? paths_amount("clog", value, &kind, &n)
+                                         : words_time(value, &n);
 
-    if (is(name, "zones")) {
-        *good = words_number(value, &n) && n >= 1 && n <= HS_SIM_NODES_MAX;
-        *wanted = "a number, 1 to 8192";
-        o->zones_n = (uint32_t)n;
-    } else if (is(name, "skew")) {
-        *good = read_percent(value, &o->skew_percent);
-        *wanted = "a share of the nodes, 0% to 100%";
-    } else if (is(name, "distance")) {
-        *good = words_time(value, &n) && n <= 10 * SECOND;
-        *wanted = "the delay between two zones, at most 10s";
-        o->distance_us = (uint32_t)n;
-    } else if (is(name, "interval")) {
-        *good = words_time(value, &n) && n >= MS && n <= SECOND;
-        *wanted = "the gossip-interval, 1ms to 1s";
-        o->interval_ms = (uint32_t)(n / MS);
-    } else if (is(name, "linger")) {
-        *good = words_time(value, &n) && n <= 100 * MS;
-        *wanted = "the broadcast-linger, 0ms to 100ms";
-        o->linger_ms = (uint32_t)(n / MS);
-    } else if (is(name, "buffer")) {
-        *good = words_number(value, &n) && n >= 2 && n <= HS_REPAIR_MIB && (n & (n - 1)) == 0;
-        *wanted = "the repair buffer in MiB: 2, 4, 8, 16 or 32";
-        o->repair_mib = (uint32_t)n;
-    } else if (is(name, "uplink")) {
-        *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
-        *wanted = "a host's bandwidth, such as 125000KB/s";
-        o->uplink_kb_s = (uint32_t)n;
-    } else if (is(name, "bottleneck")) {
-        *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
-        *wanted = "the bandwidth between two zones, such as 2500KB/s";
-        o->bottleneck_kb_s = (uint32_t)n;
-    } else if (is(name, "queue")) {
-        *good = words_time(value, &n) && n <= 10 * SECOND;
-        *wanted = "the queue of the bottleneck, at most 10s";
-        o->queue_us = (uint32_t)n;
-    } else {
-        return false;
-    }
-    return true;
+    *(uint32_t *)(void *)((char *)o + row->off) = (uint32_t)(row->kind == TIME_MS ? n / MS : n);
+    o->is_slotless |= is(row->name, "fleet");
+    return good && n >= row->min && n <= row->max &&
+           (!is(row->name, "buffer") || (n & (n - 1)) == 0);
 }
 
 /* An option's line. False if it is none; *wanted is what its value has to be where
@@ -121,54 +86,31 @@ static bool network_option(const struct words *w, struct hs_sim_opts *o, const c
 static bool option(const struct words *w, struct hs_sim_opts *o, const char **wanted)
 {
     const char *name = w->w[0], *value = w->w[1];
-    bool good = true;
+    const struct option *row = options;
+    bool *flag = is(name, "alone")          ? &o->alone
+                 : is(name, "slotless")     ? &o->is_slotless
+                 : is(name, "differential") ? &o->is_differential
+                                            : NULL;
     int64_t n = 0;
 
-    if (strcmp(name, "nodes") == 0 || strcmp(name, "masters") == 0) {
-        good = words_number(value, &n) && n >= 1 && n <= HS_SIM_NODES_MAX;
-        *wanted = "a number, 1 to 8192";
-        *(name[0] == 'n' ? &o->nodes : &o->masters) = (uint32_t)n;
-    } else if (strcmp(name, "seed") == 0) {
-        good = words_number(value, &n);
-        *wanted = "a number";
+    while (row->name != NULL && !is(row->name, name))
+        row++;
+    *wanted = NULL;
+    if (flag != NULL) {
+        *flag = true;
+    } else if (row->name != NULL) {
+        *wanted = set_option(row, value, o) ? NULL : row->wanted;
+    } else if (is(name, "seed")) {
+        *wanted = words_number(value, &n) ? NULL : "a number";
         o->seed = (uint64_t)n;
-    } else if (strcmp(name, "digests") == 0) {
-        good = words_number(value, &n) && n >= 1 && n <= UINT32_MAX;
-        *wanted = "the smallest cluster with digests, a number";
-        o->digest_nodes = (uint32_t)n;
-    } else if (strcmp(name, "frozen") == 0) {
-        good = words_number(value, &n) && n >= 1 && n <= UINT32_MAX;
-        *wanted = "the fewest gossip entries that come from a frozen board, a number";
-        o->frozen_min = (uint32_t)n;
-    } else if (is(name, "mesh")) {
-        good = words_number(value, &n) && n >= 2 && n <= HS_SIM_NODES_MAX;
-        *wanted = "the smallest cluster with a sparse mesh, 2 to 8192";
-        o->mesh_nodes = (uint32_t)n;
-    } else if (is(name, "full") || is(name, "redis")) {
-        good = read_percent(value, is(name, "full") ? &o->full_percent : &o->redis_percent);
-        *wanted = "a share of the nodes, 0% to 100%";
-    } else if (strcmp(name, "timeout") == 0) {
-        good = words_time(value, &n) && n >= 10 * MS;
-        *wanted = "10ms or more, such as 15s";
-        o->node_timeout_ms = (uint32_t)(n / MS);
-    } else if (strcmp(name, "for") == 0) {
-        good = words_time(value, &n);
-        *wanted = "a time such as 200ms, 20s, 10m or 1h";
+    } else if (is(name, "for")) {
+        *wanted = words_time(value, &n) ? NULL : "a time such as 200ms, 20s, 10m or 1h";
         o->run_ms = n / MS;
-    } else if (strcmp(name, "alone") == 0) {
-        o->alone = true;
-    } else if (is(name, "slotless")) {
-        o->is_slotless = true;
-    } else if (is(name, "differential")) {
-        o->is_differential = true;
-    } else if (!fleet_option(w, o, wanted, &good) && !network_option(w, o, wanted, &good)) {
+    } else {
         return false;
     }
-    if (good) {
-        bool is_flag = is(name, "alone") || is(name, "slotless") || is(name, "differential");
-        bool more = w->n > (is_flag ? 1 : 2);
-        *wanted = more ? "one option a phrase" : NULL;
-    }
+    if (*wanted == NULL && w->n > (flag != NULL ? 1 : 2))
+        *wanted = "one option a phrase";
     return true;
 }
 
@@ -222,13 +164,12 @@ static bool add(struct hs_sim *s, const char *phrase, int64_t *at)
     if (timed && every > 0 && is(w.w[0], "until"))
         timed = take_time(&rest, &w, &until);
     if (!timed) {
-        snprintf(s->error, sizeof(s->error), "\"%s\": \"%s\" needs a time such as 90s", phrase,
-                 w.w[0]);
-        return false;
+        return hs_refuse(s->error, sizeof(s->error), "\"%s\": \"%s\" needs a time such as 90s",
+                         phrase, w.w[0]);
     }
     if (s->steps_n == HS_SIM_STEPS_MAX) {
-        snprintf(s->error, sizeof(s->error), "a scenario has at most %d steps", HS_SIM_STEPS_MAX);
-        return false;
+        return hs_refuse(s->error, sizeof(s->error), "a scenario has at most %d steps",
+                         HS_SIM_STEPS_MAX);
     }
     *step = (struct step){
         .at = *at, .every = every, .until = until, .expect = strcmp(w.w[0], "expect") == 0};
@@ -242,10 +183,8 @@ static bool add(struct hs_sim *s, const char *phrase, int64_t *at)
     char *within = step->expect ? strstr(step->text, " within ") : NULL;
     if (within != NULL)
         *within = '\0';
-    if (!phrase_means(s, &w, why, sizeof(why))) {
-        snprintf(s->error, sizeof(s->error), "\"%s\": %s", phrase, why);
-        return false;
-    }
+    if (!phrase_means(s, &w, why, sizeof(why)))
+        return hs_refuse(s->error, sizeof(s->error), "\"%s\": %s", phrase, why);
     s->steps_n++;
     return true;
 }
@@ -315,7 +254,6 @@ static void expect_step(struct hs_sim *s, uint32_t step_ix)
     char why[HS_SIM_LINE_MAX] = "";
 
     if (expect_holds(s, p->text, why, sizeof(why))) {
-        p->done = true;
         trace_step(s, p->text);
     } else if (s->now >= p->at + p->within + s->postponed_us) {
         if (!s->failed && races_explain(s))
@@ -339,7 +277,6 @@ void story_step(struct hs_sim *s, uint32_t step_ix)
         expect_step(s, step_ix);
         return;
     }
-    p->done = true;
     trace_step(s, p->text);
     if (p->every > 0 && s->now + p->every <= p->until)
         post_step(s, step_ix, s->now + p->every);

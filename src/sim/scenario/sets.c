@@ -12,23 +12,12 @@ enum { PER_HOST = 3, ZONES = 3 };
 /* "3", "0-4", "0-2,5" */
 static bool parse_list(const struct hs_sim *s, const char *word, uint8_t *set)
 {
-    while (*word != '\0') {
-        char *end;
-        unsigned long first = strtoul(word, &end, 10), last = first;
-        if (end == word)
-            return false;
-        if (*end == '-') {
-            word = end + 1;
-            last = strtoul(word, &end, 10);
-            if (end == word)
-                return false;
-        }
-        if (first > last || last >= s->n || (*end != ',' && *end != '\0') ||
-            (*end == ',' && end[1] == '\0'))
+    for (int64_t first, last; *word != '\0'; word += *word == ',') {
+        if (!words_range(&word, s->n - 1, &first, &last) ||
+            (*word != '\0' && (*word != ',' || word[1] == '\0')))
             return false;
         if (set != NULL)
-            memset(set + first, 1, last - first + 1);
-        word = *end == ',' ? end + 1 : end;
+            memset(set + first, 1, (size_t)(last - first + 1));
     }
     return true;
 }
@@ -51,9 +40,8 @@ static bool is_class(const char *w)
 /* So many of a class, or per cent of it, drawn by lot. */
 static void draw(struct hs_sim *s, const char *what, uint32_t n, bool per_cent, uint8_t *set)
 {
-    uint32_t *all = hs_alloc(s->n * sizeof(*all)), all_n = 0;
+    uint32_t *all = must(hs_alloc(s->n * sizeof(*all))), all_n = 0;
 
-    HS_ASSERT(all != NULL);
     for (uint32_t i = 0; i < s->n; i++)
         if (in_class(s, i, what))
             all[all_n++] = i;

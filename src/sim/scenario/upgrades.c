@@ -40,10 +40,9 @@ static void save_checkpoint(struct hs_sim *s, uint32_t i)
 {
     struct node *n = &s->nodes[i];
     struct planned_restart *r = &n->fleet.restart;
-    struct hs_checkpoint_writer w = {.p = hs_reserve(HS_CHECKPOINT_BYTES_MAX),
+    struct hs_checkpoint_writer w = {.p = must(hs_reserve(HS_CHECKPOINT_BYTES_MAX)),
                                      .max = HS_CHECKPOINT_BYTES_MAX};
 
-    HS_ASSERT(w.p != NULL);
     snapshots_publish(s, i);
     r->checkpoint = w.p;
     r->checkpoint_len =

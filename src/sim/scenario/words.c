@@ -32,6 +32,17 @@ bool words_number(const char *word, int64_t *n)
     return true;
 }
 
+bool words_range(const char **word, int64_t max, int64_t *first, int64_t *last)
+{
+    if (!hs_number_shift(word, max, first))
+        return false;
+    *last = *first;
+    if (**word != '-')
+        return true;
+    ++*word;
+    return hs_number_shift(word, max, last) && *first <= *last;
+}
+
 /* A duration with a unit. The limit leaves room for sums. */
 bool words_time(const char *word, int64_t *us)
 {

@@ -64,9 +64,8 @@ static bool happens(struct hs_sim *s, const struct question *q, uint32_t one_in)
 static void plan(struct hs_sim *s, uint32_t i, struct chore chore)
 {
     const struct question *q = questions_find(s, chore.token);
-    struct chore *copy = hs_alloc(sizeof(*copy)), **place = &s->nodes[i].asker.chores;
+    struct chore *copy = must(hs_alloc(sizeof(*copy))), **place = &s->nodes[i].asker.chores;
 
-    HS_ASSERT(copy != NULL);
     chore.at = s->now;
     if (q->kind == QUESTION_SURVEY)
         chore.at += hs_prng_below(&s->prng, happens(s, q, SLOW_ONE_IN) ? SLOW_US : PROMPT_US);

@@ -45,9 +45,8 @@ static void add_event(struct hs_sim *s, struct bottleneck *b, uint32_t ev)
             return;
         }
     }
-    struct flow *f = hs_alloc(sizeof(*f));
+    struct flow *f = must(hs_alloc(sizeof(*f)));
 
-    HS_ASSERT(f != NULL);
     *f = (struct flow){.first = ev, .last = ev};
     *end_of(b) = f;
 }
@@ -65,8 +64,7 @@ bool bottleneck_takes(struct hs_sim *s, uint32_t ev)
     if (from == to)
         return false;
     if (s->bottlenecks == NULL)
-        s->bottlenecks = hs_reserve((size_t)zones_n * zones_n * sizeof(*s->bottlenecks));
-    HS_ASSERT(s->bottlenecks != NULL);
+        s->bottlenecks = must(hs_reserve((size_t)zones_n * zones_n * sizeof(*s->bottlenecks)));
     struct bottleneck *b = &s->bottlenecks[from * zones_n + to];
     bool was_idle = b->flows == NULL;
 

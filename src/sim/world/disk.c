@@ -81,9 +81,8 @@ static void hold(struct hs_sim *s, uint32_t i, struct snap *k)
 
 static struct snap *capture(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
 {
-    struct snap *k = hs_alloc(sizeof(*k));
+    struct snap *k = must(hs_alloc(sizeof(*k)));
 
-    HS_ASSERT(k != NULL);
     k->refs = 1;
     k->seq = seq;
     k->sync = sync;
@@ -132,9 +131,8 @@ void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
 /* The daemon saves its ID before it starts its threads. */
 void disk_save_first(struct hs_sim *s, uint32_t i)
 {
-    struct snap *k = hs_alloc(sizeof(*k));
+    struct snap *k = must(hs_alloc(sizeof(*k)));
 
-    HS_ASSERT(k != NULL);
     hold(s, i, k);
     put(&s->nodes[i].disk.written, k);
     put(&s->nodes[i].disk.synced, k);
@@ -160,8 +158,7 @@ void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
         disk_save(s, i, seq, sync);
         return;
     }
-    struct snap *k = hs_alloc(sizeof(*k));
-    HS_ASSERT(k != NULL);
+    struct snap *k = must(hs_alloc(sizeof(*k)));
     *k = (struct snap){.refs = 1,
                        .sync = sync,
                        .seq = seq,
@@ -248,8 +245,7 @@ void disk_crash(struct hs_sim *s, uint32_t i, bool power)
     struct disk *d = &s->nodes[i].disk;
 
     if (s->opts.forget_disks) {
-        struct snap *k = hs_alloc(sizeof(*k));
-        HS_ASSERT(k != NULL);
+        struct snap *k = must(hs_alloc(sizeof(*k)));
         hold(s, i, k);
         put(&d->written, k);
         put(&d->synced, k);

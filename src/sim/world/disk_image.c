@@ -50,9 +50,8 @@ static struct packed *allocate(const struct hs_topo *t)
 
     for (uint32_t slot = 0; slot < HS_SLOTS; slot = view_run_end(t, slot))
         runs_n++;
-    p = hs_alloc(sizeof(*p) + t->nodes_n * sizeof(*p->nodes) + runs_n * sizeof(*p->runs) +
-                 open_n * sizeof(*p->open) + tags_size);
-    HS_ASSERT(p != NULL);
+    p = must(hs_alloc(sizeof(*p) + t->nodes_n * sizeof(*p->nodes) + runs_n * sizeof(*p->runs) +
+                      open_n * sizeof(*p->open) + tags_size));
     p->nodes = (struct packed_node *)(void *)(p + 1);
     p->runs = (struct run *)(void *)(p->nodes + t->nodes_n);
     p->open = (struct hs_topo_open *)(void *)(p->runs + runs_n);
@@ -96,8 +95,7 @@ static void grow(struct identities *k)
     k->v = v;
     k->max = max;
     k->index_mask = 2 * max - 1; /* at most half full */
-    k->index = hs_alloc((size_t)2 * max * sizeof(*k->index));
-    HS_ASSERT(k->index != NULL);
+    k->index = must(hs_alloc((size_t)2 * max * sizeof(*k->index)));
     for (uint32_t i = 0; i < k->n; i++)
         *place_of(k, &k->v[i]) = i + 1;
 }

@@ -53,9 +53,8 @@ static void enter(struct hs_sim *s, const struct event *opening, enum hs_handsha
     struct handshakes *all = &s->nodes[opening->node].handshakes;
 
     if (all->n == all->max) {
-        struct handshake *v = hs_alloc((all->max = 2 * all->max + 4) * sizeof(*v));
+        struct handshake *v = must(hs_alloc((all->max = 2 * all->max + 4) * sizeof(*v)));
 
-        HS_ASSERT(v != NULL);
         for (uint32_t k = 0; k < all->n; k++)
             v[k] = all->v[k];
         hs_free(all->v);

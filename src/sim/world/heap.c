@@ -200,8 +200,7 @@ struct frame *frame_take(struct hs_sim *s, uint32_t len)
         s->free_frames[class_ix] = f->next;
         __builtin_prefetch(f->next);
     } else {
-        f = hs_alloc(sizeof(*f) + class_size(class_ix));
-        HS_ASSERT(f != NULL);
+        f = must(hs_alloc(sizeof(*f) + class_size(class_ix)));
     }
     f->refs = 1;
     f->len = len;

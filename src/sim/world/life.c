@@ -34,8 +34,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     n->has_asks = n->software != SOFTWARE_REDIS;
     n->asker.started_at = s->now;
     o.seed = hs_prng_next(&s->prng);
-    n->mem = hs_reserve(hs_core_size(&o));
-    HS_ASSERT(n->mem != NULL);
+    n->mem = must(hs_reserve(hs_core_size(&o)));
     n->core = hs_core_init(n->mem, &o, &conf, boot, clocks_now(s, i));
     n->running = true;
     n->unplugged = false;

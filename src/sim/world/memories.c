@@ -49,19 +49,17 @@ void memories_take(struct hs_sim *s, uint32_t i)
 
     if (!n->running || !n->fleet.is_configured || n->fleet.is_leaving)
         return;
-    struct memory *m = hs_alloc(sizeof(*m));
+    struct memory *m = must(hs_alloc(sizeof(*m)));
 
-    HS_ASSERT(m != NULL);
-    *m = (struct memory){.words = hs_reserve(hs_core_size(&s->core_opts)),
+    *m = (struct memory){.words = must(hs_reserve(hs_core_size(&s->core_opts))),
                          .base = (uintptr_t)n->mem,
-                         .ends = hs_alloc((n->ends_hi + 1) * sizeof(*n->ends)),
+                         .ends = must(hs_alloc((n->ends_hi + 1) * sizeof(*n->ends))),
                          .ends_hi = n->ends_hi,
                          .free_end = n->free_end,
                          .ends_n = n->ends_n,
                          .addr = n->addr,
                          .mono_us = clocks_now(s, i).mono.ms * MS,
                          .id = n->id};
-    HS_ASSERT(m->words != NULL && m->ends != NULL);
     copy_core(s, m->words, m->base, n->mem, m->base);
     memcpy(m->ends, n->ends, n->ends_hi * sizeof(*n->ends));
     for (uint32_t k = 0; k < s->heap.soon_n; k++)

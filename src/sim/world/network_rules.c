@@ -89,9 +89,8 @@ bool net_rule(struct hs_sim *s, const struct rule *rule)
     struct rule *r = &s->rules[s->rules_n++];
     *r = *rule;
     s->rule_changes_n++;
-    r->from = hs_alloc(s->n);
-    r->to = hs_alloc(s->n);
-    HS_ASSERT(r->from != NULL && r->to != NULL);
+    r->from = must(hs_alloc(s->n));
+    r->to = must(hs_alloc(s->n));
     memcpy(r->from, rule->from, s->n);
     memcpy(r->to, rule->to, s->n);
     for (uint32_t i = 0; i < s->n; i++)

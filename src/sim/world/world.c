@@ -62,8 +62,7 @@ static void renew_cache(struct hs_sim *s, struct node *n)
     if (s->opts.frozen_min == 0 || !hs_core_cache_due(n->core))
         return;
     if (n->cache == NULL)
-        n->cache = hs_reserve(hs_core_cache_max(&s->core_opts));
-    HS_ASSERT(n->cache != NULL);
+        n->cache = must(hs_reserve(hs_core_cache_max(&s->core_opts)));
     hs_core_cache_freeze(n->core, n->cache);
 }
 
@@ -176,7 +175,6 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             break;
         case HS_ACT_REPLY:
             s->nodes[i].last_err = a->reply.err;
-            s->nodes[i].last_number = a->reply.number;
             /* That of an order which was broken off may come late. */
             if (a->reply.token >= MOVE_TOKEN_MIN && a->reply.token > s->nodes[i].answer.token)
                 s->nodes[i].answer = (struct answer){a->reply.token, a->reply.err};
@@ -232,8 +230,7 @@ static void step_core(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     bool unasked = s->n <= SMALL_NODES && has_gossip && s->r.steps % STEPS_PER_TABLE == 0;
     if (unasked || (s->opts.frozen_min != 0 && hs_core_table_due(n->core))) {
         hs_free(n->table);
-        n->table = hs_alloc(hs_core_table_size(n->core));
-        HS_ASSERT(n->table != NULL);
+        n->table = must(hs_alloc(hs_core_table_size(n->core)));
         hs_core_table_write(n->core, n->table);
     }
 }
