@@ -32,10 +32,8 @@ struct hs_monitor_status {
     int64_t age_ms;             /* age of the newest CLUSTER NODES reply; -1 if none */
     uint32_t views_n;           /* servers whose views are combined now */
     uint32_t nodes_n;
-    uint32_t foreign_n; /* addresses that now belong to another cluster */
-    int64_t node_timeout_ms;
-    bool is_timeout_from_servers; /* false: node_timeout_ms is the local setting */
-    uint32_t problems_n;          /* blocking problems come first */
+    uint32_t foreign_n;  /* addresses that now belong to another cluster */
+    uint32_t problems_n; /* blocking problems come first */
     struct hs_monitor_problem problems[HS_MONITOR_PROBLEMS_MAX];
 };
 

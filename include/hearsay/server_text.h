@@ -35,8 +35,6 @@ bool hs_info_differs(struct hs_arg text, const char *name, const char *value);
 int64_t hs_text_count(struct hs_arg text);
 /* False, and *out is unchanged, unless the whole text is a decimal number from min to max. */
 bool hs_text_integer(struct hs_arg text, int64_t min, int64_t max, int64_t *out);
-/* "8.1.3" is 801; 0 if the text is no version. */
-uint32_t hs_text_version(struct hs_arg text);
 /* Whether a field's name is the prefix and a number, as in "slave0". */
 bool hs_info_is_item(struct hs_arg name, const char *prefix);
 

@@ -48,7 +48,6 @@ size_t hs_tags_count(const char *tags);
 /* These change a set. After an error the set is unchanged. */
 enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag);
 enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others);
-void hs_tags_drop(char tags[HS_TAGS_SIZE], const char *key, size_t key_n);
 /* Drops the keys of `others`, whatever their values. */
 void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others);
 /* Applies the difference between the sets `before` and `after`. */

@@ -211,7 +211,7 @@ struct hs_topo {
     bool is_paused; /* the local master waits for a replica's CLUSTER FAILOVER */
     enum hs_topo_hold hold;
     bool withholds_master; /* the local store must not copy its master, which may have lost data */
-    /* Only without voters: some member is a data server or an older hearsayd, or knows of slots. */
+    /* Only without voters: some member is a data server, or knows of slots. */
     bool expects_slots;
     bool is_fleet;     /* the local node is a fleet member */
     bool is_rejected;  /* the local node is isolated, and has failed a TLS handshake */

@@ -109,8 +109,6 @@ struct hs_record_fields {
     uint32_t tags_len;
     uint16_t client_port, client_tls_port;
     uint16_t flags;
-    bool has_role; /* the member has slots or a master */
-    uint64_t config_epoch;
     struct hs_life_ext life;
 };
 

@@ -42,7 +42,8 @@ bool hs_info_differs(struct hs_arg text, const char *name, const char *value)
     return found.n > 0 && !hs_text_is(found, value);
 }
 
-uint32_t hs_text_version(struct hs_arg text)
+/* 100 * major + minor, or 0. */
+static uint32_t version_of(struct hs_arg text)
 {
     uint64_t major, minor;
     if (!hs_text_number(hs_text_cut(&text, '.'), 999, &major) ||
@@ -69,8 +70,8 @@ struct hs_server_info hs_info_server(const struct hs_reply *info)
     struct hs_arg role = hs_info_find(text, "role");
     int64_t port = hs_text_count(hs_info_find(text, "tcp_port"));
     return (struct hs_server_info){
-        .redis_version = hs_text_version(hs_info_find(text, "redis_version")),
-        .valkey_version = hs_text_version(hs_info_find(text, "valkey_version")),
+        .redis_version = version_of(hs_info_find(text, "redis_version")),
+        .valkey_version = version_of(hs_info_find(text, "valkey_version")),
         .release = hs_info_hash(text, "redis_version") + 2 * hs_info_hash(text, "valkey_version"),
         .port = port <= UINT16_MAX ? (uint16_t)port : 0,
         .is_hearsayd = hs_info_find(text, "hearsay_version").n > 0,

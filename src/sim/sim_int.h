@@ -359,7 +359,6 @@ void net_close(struct hs_sim *s, uint32_t i, struct hs_link l, bool silently);
 struct end *net_end(struct hs_sim *s, uint32_t i, struct hs_link l);
 void net_free_end(struct hs_sim *s, uint32_t i, struct hs_link l);
 void net_drop_all(struct hs_sim *s, uint32_t i, bool silently);
-void net_release(struct hs_sim *s);
 void net_break_all(struct hs_sim *s, uint32_t i);
 bool net_blocked(const struct hs_sim *s, uint32_t from, uint32_t to);
 bool net_rule(struct hs_sim *s, const struct rule *r);
@@ -422,7 +421,6 @@ void identities_fini(struct identities *k);
 void ids_add(struct hs_sim *s, const struct hs_node_id *id, uint32_t node);
 uint32_t ids_find(const struct hs_sim *s, const void *id);
 struct hs_topo *view_of(struct hs_sim *s, uint32_t i);
-struct hs_topo *view_copy(struct hs_sim *s, uint32_t i);
 uint32_t view_run_end(const struct hs_topo *t, uint32_t slot);
 bool view_agree(struct hs_sim *s);
 void view_difference(struct hs_sim *s, char *why, size_t n);
@@ -448,7 +446,6 @@ void trace_sums(const struct hs_view *v, uint64_t sums[LANES]);
 void trace_event(struct hs_sim *s, const struct event *e, const struct frame *f);
 void trace_note(struct hs_sim *s, uint32_t i, const struct hs_action *a);
 void trace_step(struct hs_sim *s, const char *text);
-void trace_hash(struct hs_sim *s, uint64_t word);
 
 /* words.c, sets.c */
 void words_split(const char *text, struct words *w);

@@ -9,7 +9,7 @@
 
 enum { HASHED_WHOLE = 4096 }; /* of longer frames, a word of every cache line */
 
-void trace_hash(struct hs_sim *s, uint64_t word)
+static void trace_hash(struct hs_sim *s, uint64_t word)
 {
     uint64_t h = (s->r.hash ^ word) * 0x9fb21c651e98df25U;
 

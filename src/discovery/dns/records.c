@@ -20,13 +20,6 @@ enum {
     DRAWS_MAX = 32, /* for a first address that is in service */
 };
 
-static void put_node_labels(struct reply *r, const struct hs_topo *t, uint16_t node)
-{
-    ldns_buffer_write_u8(r->out, HS_CATALOG_ID_LEN);
-    ldns_buffer_write(r->out, t->nodes[node].id.hex, HS_CATALOG_ID_LEN);
-    ldns_buffer_write(r->out, "\4node", sizeof("node"));
-}
-
 /* Counts a record of `size` bytes. False if it does not fit. */
 static bool begin_record(struct reply *r, ldns_pkt_section section, size_t size)
 {
@@ -275,7 +268,9 @@ static void add_servers(struct reply *r, struct zone_entry *e)
 /* Every node is the name server of its own copy of the zone. */
 static void put_name_server(struct reply *r, const struct hs_topo *t)
 {
-    put_node_labels(r, t, 0);
+    ldns_buffer_write_u8(r->out, HS_CATALOG_ID_LEN);
+    ldns_buffer_write(r->out, t->nodes[0].id.hex, HS_CATALOG_ID_LEN);
+    ldns_buffer_write(r->out, "\4node", sizeof("node"));
     ldns_buffer_write_u16(r->out, (uint16_t)(POINTER | r->domain_off));
 }
 

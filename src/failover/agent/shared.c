@@ -70,7 +70,6 @@ uint32_t hs_agent_servers(struct hs_agent *a, struct hs_agent_server out[HS_AGEN
         const struct server *s = &a->servers[i];
         out[i] = (struct hs_agent_server){
             .port = s->port,
-            .id = s->facts.id,
             .is_connected = s->facts.is_connected,
             .is_watched = s->facts.pid != 0 && s->facts.state.process == HS_LEASE_RUNNING,
             .state = s->facts.state,

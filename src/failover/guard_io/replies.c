@@ -118,7 +118,6 @@ static void take_replication(struct hs_guard_io *p, hs_ix node)
         .is_syncing = i->is_syncing,
         .is_loading = i->is_loading,
         .offset = i->offset,
-        .down_s = i->down_s,
         .heard_s = i->heard_s,
         .good_replicas = i->good_replicas,
         .stuck_ms = l->stuck_at != 0 ? p->now - l->stuck_at : 0,

@@ -186,8 +186,6 @@ void problems_update(struct hs_monitor *m)
         .views_n = m->state == HS_MONITOR_FOLLOWING ? m->views_n : 0,
         .nodes_n = has_cluster ? m->known->topo->nodes_n : 0,
         .foreign_n = m->foreigners_n,
-        .node_timeout_ms = monitor_node_timeout_ms(m),
-        .is_timeout_from_servers = m->settings.node_timeout_ms != 0,
     };
     memcpy(status.source, m->answered_by, sizeof(status.source));
     list_problems(m, &status);

@@ -98,7 +98,7 @@ size_t hs_tags_count(const char *tags)
     return n;
 }
 
-void hs_tags_drop(char tags[HS_TAGS_SIZE], const char *key, size_t key_n)
+static void drop(char tags[HS_TAGS_SIZE], const char *key, size_t key_n)
 {
     struct hs_tag tag;
     if (!hs_tags_find(tags, key, key_n, &tag))
@@ -111,7 +111,7 @@ void hs_tags_drop(char tags[HS_TAGS_SIZE], const char *key, size_t key_n)
 void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others)
 {
     for (struct hs_tag tag; hs_tags_next(&others, &tag);)
-        hs_tags_drop(tags, tag.key, tag.key_n);
+        drop(tags, tag.key, tag.key_n);
 }
 
 /* The key is not in the set, and the tag fits. */
@@ -141,7 +141,7 @@ enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag)
                      hs_tags_count(tags) + !replaces);
     if (err != HS_TAGS_OK)
         return err;
-    hs_tags_drop(tags, tag->key, tag->key_n);
+    drop(tags, tag->key, tag->key_n);
     insert(tags, tag);
     return HS_TAGS_OK;
 }
@@ -155,10 +155,10 @@ enum hs_tags_err hs_tags_follow(char tags[HS_TAGS_SIZE], const char *before, con
     memcpy(result, tags, strlen(tags) + 1);
     for (const char *at = before; hs_tags_next(&at, &tag);)
         if (!hs_tags_have(after, &tag))
-            hs_tags_drop(result, tag.key, tag.key_n);
+            drop(result, tag.key, tag.key_n);
     for (const char *at = after; hs_tags_next(&at, &tag);)
         if (!hs_tags_have(before, &tag))
-            hs_tags_drop(result, tag.key, tag.key_n);
+            drop(result, tag.key, tag.key_n);
     for (const char *at = after; err == HS_TAGS_OK && hs_tags_next(&at, &tag);)
         if (!hs_tags_have(before, &tag))
             err = hs_tags_put(result, &tag);

@@ -187,10 +187,7 @@ void hs_wire_record_read(const uint8_t *record, uint32_t len, struct hs_record_f
 {
     uint32_t off = R_SLOTS + (uint32_t)hs_get16(record + R_SLOTS_LEN), ext_len;
 
-    *f =
-        (struct hs_record_fields){.flags = hs_get16(record + R_FLAGS),
-                                  .config_epoch = hs_get64(record + R_CONFIG_EPOCH),
-                                  .has_role = off > R_SLOTS || !wire_id_is_zero(record + R_MASTER)};
+    *f = (struct hs_record_fields){.flags = hs_get16(record + R_FLAGS)};
     f->hostname = f->nodename = f->client_ipv4 = f->client_ipv6 = f->zone = f->self_report = "";
     for (uint32_t n = record[R_EXT_N];
          n > 0 && (ext_len = wire_ext_len(record + off, len - off)) != 0; n--, off += ext_len) {

@@ -202,7 +202,7 @@ static void succeeded(struct hs_store *s, uint64_t seq)
     atomic_store_explicit(&s->saved, seq, memory_order_release);
 }
 
-static bool save(struct hs_store *s)
+bool hs_store_flush(struct hs_store *s)
 {
     struct store_job job = take(s);
     if (!job.is_pending)
@@ -222,11 +222,6 @@ static bool save(struct hs_store *s)
     hs_wake_post(s->owner);
     store_file_close_replaced(&s->file);
     return err == 0;
-}
-
-bool hs_store_flush(struct hs_store *s)
-{
-    return save(s);
 }
 
 /* The deleted file is still open, so a save of the last epochs copies it to its path. A review
@@ -297,11 +292,11 @@ void hs_store_run(struct hs_store *s)
             review_files(s);
         if (due_in_ms(s) != 0)
             sleep_until_due(s);
-        else if (!save(s))
+        else if (!hs_store_flush(s))
             sleep_before_retry(s);
     }
     do_asked(s);
     if (hs_files_are_kept())
         review_files(s);
-    save(s); /* what is left; if the disk refuses, it was logged */
+    hs_store_flush(s); /* what is left; if the disk refuses, it was logged */
 }

@@ -60,7 +60,7 @@ const struct hs_topo *hs_sim_view(struct hs_sim *s, uint32_t *node)
     return NULL;
 }
 
-struct hs_topo *view_copy(struct hs_sim *s, uint32_t i)
+static struct hs_topo *view_copy(struct hs_sim *s, uint32_t i)
 {
     uint32_t nodes, open, strings;
     struct hs_topo *t;

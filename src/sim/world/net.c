@@ -125,7 +125,7 @@ void net_post(struct hs_sim *s, uint32_t i, struct end *e, uint32_t ev)
 }
 
 /* Directions that were blocked and are not any more. */
-void net_release(struct hs_sim *s)
+static void net_release(struct hs_sim *s)
 {
     for (uint32_t i = 0; i < s->n; i++) {
         for (uint32_t k = 0; k < s->nodes[i].ends_hi; k++) {

@@ -53,9 +53,8 @@ enum { HS_AGENT_ERROR_LEN = 160 }; /* longer errors are cut */
 
 struct hs_agent_server {
     uint16_t port;
-    struct hs_node_id id; /* zeros until the server has answered */
-    bool is_connected;    /* the agent is logged in to the server */
-    bool is_watched;      /* the agent sees the process, and would report its exit */
+    bool is_connected; /* the agent is logged in to the server */
+    bool is_watched;   /* the agent sees the process, and would report its exit */
     struct hs_lease_server state;
     enum hs_lease_state lease;
     bool is_closed;                 /* the fence refuses the server's clients */

@@ -158,7 +158,6 @@ enum { HS_GUARD_IO_FAILED_DIALS = 3 }; /* fewer failures may be packet loss or a
 struct hs_guard_io_replication {
     bool is_known, is_replica, link_up, is_syncing, is_loading;
     int64_t offset;
-    int64_t down_s;        /* replication link downtime; -1 if up or never up */
     int64_t heard_s;       /* time since a replica's last traffic from its master, or -1 */
     int64_t good_replicas; /* min_slaves_good_slaves; valid with needs_replicas */
     int64_t stuck_ms;      /* how long a replica's offset has been stuck behind its master's */
