@@ -10,7 +10,6 @@
  * digest once there are many, and name fewer: that is shown beside it.
  */
 #include "explain.h"
-#include "conf_int.h"
 
 #include <stdio.h>
 

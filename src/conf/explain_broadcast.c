@@ -7,7 +7,6 @@
 #include "explain.h"
 
 #include "hearsay/linger.h"
-#include "hearsay/wire.h"
 
 #include <stdio.h>
 

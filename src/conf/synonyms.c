@@ -8,7 +8,6 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
-#include <string.h>
 
 static const char JOIN[] = "join", KEY_FILE[] = "cluster-key-file";
 

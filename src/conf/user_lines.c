@@ -6,7 +6,6 @@
  */
 #include "conf_int.h"
 
-#include <errno.h>
 #include <string.h>
 
 enum { WORDS_MAX = HS_USER_LEN / 3 }; /* the shortest rule takes three bytes, with its space */

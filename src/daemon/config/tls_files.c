@@ -2,7 +2,6 @@
  * valid. */
 #include "daemon_int.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>

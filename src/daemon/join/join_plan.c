@@ -7,8 +7,6 @@
  */
 #include "join_int.h"
 
-#include <string.h>
-
 void join_view_add(struct join_view *v, const void *id)
 {
     uint64_t hash = hs_hash(id, HS_ID_LEN);

@@ -3,8 +3,6 @@
 
 #include "hearsay/lookup.h"
 
-#include <string.h>
-
 /* With a wildcard, or with several network addresses of one family, the routes decide. */
 const char *daemon_source_address(const struct daemon *d)
 {

@@ -10,8 +10,6 @@
  */
 #include "agent_int.h"
 
-#include <stdio.h>
-
 enum {
     VERIFY_MS = 1000,
     REPAIR_PAUSE_MS = 250, /* so that a program that keeps deleting the table costs little */

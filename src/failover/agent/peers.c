@@ -13,8 +13,6 @@
 #include "hearsay/published.h"
 #include "hearsay/retry.h"
 
-#include <stdio.h>
-
 enum {
     VIEW_MS = 250,        /* between two looks at the membership */
     SCAN_MS = 500,        /* between two members, until all were asked after a change */

@@ -1,7 +1,6 @@
 /* readback.c - reads the agent's table back from the kernel. */
 #include "ruleset.h"
 
-#include <errno.h>
 #include <libnftnl/gen.h>
 #include <libnftnl/set.h>
 #include <linux/netfilter.h>

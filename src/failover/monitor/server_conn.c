@@ -14,7 +14,6 @@
 #include "monitor_int.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <string.h>
 
 enum {

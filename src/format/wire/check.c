@@ -6,8 +6,6 @@
  */
 #include "wire_int.h"
 
-#include <string.h>
-
 static enum hs_wire_err check_publish(const struct hs_view *v)
 {
     uint32_t off = wire_body_off(v);

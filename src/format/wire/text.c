@@ -4,8 +4,6 @@
  */
 #include "text_buffer.h"
 
-#include <string.h>
-
 static void field_flags(struct text *t, uint16_t flags)
 {
     static const char *const names[] = {

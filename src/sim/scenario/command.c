@@ -2,8 +2,6 @@
  */
 #include "sim_int.h"
 
-#include <stdlib.h>
-
 static bool node_word(const struct hs_sim *s, const char *word, struct hs_node_id *id, uint32_t *ix)
 {
     int64_t n;

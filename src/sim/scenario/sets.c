@@ -5,8 +5,6 @@
  */
 #include "sim_int.h"
 
-#include <stdlib.h>
-
 enum { PER_HOST = 3, ZONES = 3 };
 
 /* "3", "0-4", "0-2,5" */

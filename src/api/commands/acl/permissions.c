@@ -5,8 +5,6 @@
  * command on. Keys are not looked at: there are none, and who has them has rules, too. */
 #include "pubsub/ask.h"
 
-#include <inttypes.h>
-
 /* One word of a user's rules; false at their end. Selectors are about keys. */
 static bool next_word(const char **at, struct hs_arg *word)
 {

@@ -6,7 +6,6 @@
 
 #include <arpa/inet.h>
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* What the owner said, as an error; text is the argument in question. */
 static void put_verdict(struct session *s, const struct commands_request *r)
