@@ -313,6 +313,8 @@ struct hs_listening {
 int hs_socket_listen(const struct hs_listening *l);
 /* Returns 0 or a negative errno. */
 int hs_socket_unblock(int fd);
+/* Sets an option whose value is an int. On false, errno has the cause. */
+bool hs_socket_set(int fd, int level, int option, int value);
 
 enum {
     HS_SOCKET_BUFFER_BYTES = 128 * 1024, /* 1 Gbit/s at a round trip of 1 ms */

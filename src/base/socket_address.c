@@ -50,10 +50,9 @@ bool hs_address_is_wildcard(const char *ip)
 
 void hs_socket_avoid_temporary(int fd, int family)
 {
-    int preference = IPV6_PREFER_SRC_PUBLIC;
 
     if (family == AF_INET6)
-        setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preference, sizeof(preference));
+        hs_socket_set(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, IPV6_PREFER_SRC_PUBLIC);
 }
 
 /* Returns 0 or a negative errno. Connecting a UDP socket sends nothing, but looks up the route. */

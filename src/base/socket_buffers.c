@@ -16,9 +16,9 @@
 
 enum { DISTANT_US = 3000 }; /* the fixed buffer allows about 30 MB/s at this round trip */
 
-static void set(int fd, int level, int option, int value)
+bool hs_socket_set(int fd, int level, int option, int value)
 {
-    setsockopt(fd, level, option, &value, sizeof(value));
+    return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
 }
 
 static int size_of(int fd, int buffer)
@@ -32,7 +32,7 @@ static int size_of(int fd, int buffer)
 /* The kernel doubles the value. */
 static void set_size(int fd, int buffer, int bytes)
 {
-    set(fd, SOL_SOCKET, buffer, bytes / 2);
+    hs_socket_set(fd, SOL_SOCKET, buffer, bytes / 2);
 }
 
 /* A smaller buffer would drop the packets of a window that TCP has offered. A larger buffer
@@ -42,7 +42,7 @@ static void fix_receive_buffer(int fd)
     if (size_of(fd, SO_RCVBUF) <= HS_SOCKET_BUFFER_BYTES)
         set_size(fd, SO_RCVBUF, HS_SOCKET_BUFFER_BYTES);
     else
-        set(fd, SOL_SOCKET, SO_BUF_LOCK, SOCK_RCVBUF_LOCK);
+        hs_socket_set(fd, SOL_SOCKET, SO_BUF_LOCK, SOCK_RCVBUF_LOCK);
 }
 
 void hs_socket_limit_client(int fd)
@@ -52,7 +52,7 @@ void hs_socket_limit_client(int fd)
 
     if (!tcp.is_valid)
         return;
-    set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, HS_SOCKET_BUFFER_BYTES);
+    hs_socket_set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, HS_SOCKET_BUFFER_BYTES);
     if (hs_min(tcp.rtt_us, tcp.rtt_min_us) < DISTANT_US)
         fix_receive_buffer(fd);
 }
@@ -73,9 +73,10 @@ static int send_buffer_allowed(int wanted)
 
 void hs_socket_widen_output(int fd, int bytes)
 {
-    set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes);
+    hs_socket_set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes);
     if (size_of(fd, SO_SNDBUF) >= send_buffer_allowed(bytes))
         return;
     set_size(fd, SO_SNDBUF, bytes);
-    set(fd, SOL_SOCKET, SO_BUF_LOCK, 0); /* from Linux 5.14, the kernel sizes the buffer again */
+    hs_socket_set(fd, SOL_SOCKET, SO_BUF_LOCK,
+                  0); /* from Linux 5.14, the kernel sizes the buffer again */
 }

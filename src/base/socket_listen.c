@@ -12,7 +12,6 @@ int hs_socket_listen(const struct hs_listening *l)
 {
     struct sockaddr_in6 address;
     socklen_t len = hs_socket_address(l->ip, l->port, &address);
-    const int on = 1;
 
     if (len == 0)
         return strchr(l->ip, '%') != NULL ? -ENODEV : -EINVAL;
@@ -22,9 +21,9 @@ int hs_socket_listen(const struct hs_listening *l)
     if (fd < 0)
         return -errno;
     if (!l->is_datagram)
-        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+        hs_socket_set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
     if (address.sin6_family == AF_INET6 && !l->is_dual_stack)
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+        hs_socket_set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
     if (bind(fd, (struct sockaddr *)&address, len) == 0 &&
         (l->is_datagram || listen(fd, l->backlog) == 0))
         return fd;

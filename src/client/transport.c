@@ -20,11 +20,6 @@ void hs_transport_init(struct hs_transport *c, size_t reply_max)
     hs_reply_init(&c->replies, reply_max);
 }
 
-static void set_option(int fd, int level, int name, int value)
-{
-    setsockopt(fd, level, name, &value, sizeof(value));
-}
-
 static int bind_source(int fd, const struct hs_transport_conf *to, int family)
 {
     struct sockaddr_in6 source;
@@ -36,9 +31,9 @@ static int bind_source(int fd, const struct hs_transport_conf *to, int family)
         len = hs_socket_address(family == AF_INET ? "0.0.0.0" : "::", port, &source);
     }
     if (port == 0)
-        set_option(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
+        hs_socket_set(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
     else
-        set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1);
+        hs_socket_set(fd, SOL_SOCKET, SO_REUSEPORT, 1);
     return bind(fd, (struct sockaddr *)&source, len);
 }
 
@@ -51,13 +46,13 @@ static int dial_address(struct hs_transport *c, const struct hs_transport_conf *
     if (c->fd < 0)
         return -errno;
     c->state = HS_TRANSPORT_CONNECTING;
-    set_option(c->fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    hs_socket_set(c->fd, IPPROTO_TCP, TCP_NODELAY, 1);
     if (to->has_small_segments)
-        set_option(c->fd, IPPROTO_TCP, TCP_MAXSEG, HS_SMALL_SEGMENT);
+        hs_socket_set(c->fd, IPPROTO_TCP, TCP_MAXSEG, HS_SMALL_SEGMENT);
     if (to->priority != 0)
-        set_option(c->fd, SOL_SOCKET, SO_PRIORITY, to->priority);
+        hs_socket_set(c->fd, SOL_SOCKET, SO_PRIORITY, to->priority);
     if (to->unacknowledged_ms > 0)
-        set_option(c->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, to->unacknowledged_ms);
+        hs_socket_set(c->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, to->unacknowledged_ms);
     /* With a fixed source port, the next connection needs the addresses of the closed one. */
     if (to->resets_on_close || to->source_port != 0)
         setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},

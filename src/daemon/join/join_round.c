@@ -23,8 +23,7 @@ static void ask_all(struct join *j)
     for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n && !join_is_stopped(j); s++)
         if (s->verdict != JOIN_MEMBER && load_tls(j) && join_ask(&j->asker, s))
             s->verdict = s->has_other_name ? JOIN_OTHER_NAME : JOIN_ASKED;
-    if (j->asker.tls != NULL)
-        hs_remote_tls_destroy(j->asker.tls);
+    hs_remote_tls_destroy(j->asker.tls);
     j->asker.tls = NULL;
 }
 

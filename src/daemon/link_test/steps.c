@@ -210,8 +210,7 @@ static void ping(struct link_probe *p)
         link_probe_end(p, CAUSE_NONE,
                        "the node answers a PING. The fault has ended, comes and goes, or lies "
                        "between other hosts");
-    if (p->asker.tls != NULL)
-        hs_remote_tls_destroy(p->asker.tls);
+    hs_remote_tls_destroy(p->asker.tls);
 }
 
 void link_probe_run(struct link_probe *p)

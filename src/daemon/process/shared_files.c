@@ -6,6 +6,7 @@
  */
 #include "daemon_int.h"
 
+#include "hearsay/file.h"
 #include "hearsay/server_text.h"
 
 #include <dirent.h>
@@ -42,22 +43,21 @@ static bool has_listener(const char *path)
     return is_used;
 }
 
-/* False if the file cannot be read. Does not block on a FIFO. */
-static bool read_line(const char *path, char *line, int n)
+/* Reads and terminates the start of a file, and returns its length. That is 0 if the file cannot be
+ * read. Does not block on a FIFO. */
+static size_t read_start(const char *path, char *text, size_t size)
 {
     struct stat st;
-    FILE *f = stat(path, &st) == 0 && S_ISREG(st.st_mode) ? fopen(path, "re") : NULL;
-    if (f == NULL)
-        return false;
-    bool ok = fgets(line, n, f) != NULL;
-    fclose(f);
-    return ok;
+    bool is_regular = stat(path, &st) == 0 && S_ISREG(st.st_mode);
+    size_t n = is_regular ? (size_t)hs_max(hs_file_read(path, text, size - 1), 0) : 0;
+    text[n] = '\0';
+    return n;
 }
 
 static pid_t read_pid(const char *path)
 {
     char line[32];
-    long pid = read_line(path, line, sizeof(line)) ? strtol(line, NULL, 10) : 0;
+    long pid = read_start(path, line, sizeof(line)) > 0 ? strtol(line, NULL, 10) : 0;
     return pid > 0 && pid <= INT32_MAX ? (pid_t)pid : 0;
 }
 
@@ -67,7 +67,7 @@ static bool is_other_process(pid_t pid, time_t written_at)
     char path[32], line[1024];
     struct timespec boot;
     snprintf(path, sizeof(path), "/proc/%ld/stat", (long)pid);
-    const char *p = read_line(path, line, sizeof(line)) ? strrchr(line, ')') : NULL;
+    const char *p = read_start(path, line, sizeof(line)) > 0 ? strrchr(line, ')') : NULL;
     if (p != NULL && strncmp(p, ") Z", 3) == 0)
         return true;
     for (int field = 2; p != NULL && field < START_FIELD; field++)
@@ -92,13 +92,8 @@ static pid_t pidfile_owner(const char *path)
 /* The file's lock is not tested, because that could make a starting server fail. */
 static bool is_servers_nodes_file(const char *name, char *text)
 {
-    struct stat st;
     struct hs_nodes_line self;
-    FILE *f = stat(name, &st) == 0 && S_ISREG(st.st_mode) ? fopen(name, "re") : NULL;
-    if (f == NULL)
-        return false;
-    size_t n = fread(text, 1, NODES_FILE_MAX, f);
-    fclose(f);
+    size_t n = read_start(name, text, NODES_FILE_MAX);
     return hs_nodes_self((struct hs_arg){text, n}, &self) &&
            (self.slots_n > 0 || (self.flags & HS_NODE_SLAVE) != 0);
 }

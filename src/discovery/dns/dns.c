@@ -63,11 +63,6 @@ void hs_dns_destroy(struct hs_dns *d)
     hs_free(d);
 }
 
-static bool set_option(int fd, int level, int name, int value)
-{
-    return setsockopt(fd, level, name, &value, sizeof(value)) == 0;
-}
-
 /* Only a wildcard socket needs each query's destination. The kernel caps the buffer at
  * net.core.rmem_max. */
 static bool prepare_udp(int fd)
@@ -78,18 +73,18 @@ static bool prepare_udp(int fd)
         struct sockaddr_in6 v6;
     } a = {0};
     if (getsockname(fd, &a.any, &(socklen_t){sizeof(a)}) != 0 ||
-        !set_option(fd, SOL_SOCKET, SO_RCVBUF, UDP_RECEIVE_BUFFER))
+        !hs_socket_set(fd, SOL_SOCKET, SO_RCVBUF, UDP_RECEIVE_BUFFER))
         return false;
     return a.any.sa_family == AF_INET6
-               ? set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO,
-                            IN6_IS_ADDR_UNSPECIFIED(&a.v6.sin6_addr))
-               : set_option(fd, IPPROTO_IP, IP_PKTINFO, a.v4.sin_addr.s_addr == INADDR_ANY);
+               ? hs_socket_set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO,
+                               IN6_IS_ADDR_UNSPECIFIED(&a.v6.sin6_addr))
+               : hs_socket_set(fd, IPPROTO_IP, IP_PKTINFO, a.v4.sin_addr.s_addr == INADDR_ANY);
 }
 
 static bool prepare_tcp(int fd)
 {
-    return set_option(fd, SOL_SOCKET, SO_SNDBUF, TCP_SEND_BUFFER) &&
-           set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1) && hs_socket_unblock(fd) == 0;
+    return hs_socket_set(fd, SOL_SOCKET, SO_SNDBUF, TCP_SEND_BUFFER) &&
+           hs_socket_set(fd, IPPROTO_TCP, TCP_NODELAY, 1) && hs_socket_unblock(fd) == 0;
 }
 
 int hs_dns_listen(struct hs_dns *d, int udp, int tcp)

@@ -65,35 +65,47 @@ static int listen_dns_at(struct hs_server *s, const char *ip)
     return tcp;
 }
 
+static int listen_consul_at(struct hs_server *s, const char *ip)
+{
+    int fd = s->listen(s, (struct hs_listening){.ip = ip, .port = s->conf->consul_port});
+    return fd < 0 ? fd : hs_consul_listen(discovery.consul, fd);
+}
+
+/* `stem` begins the names of the port's two directives. */
+static int listen_on_all(struct hs_server *s, const char *title, const char *stem,
+                         const char *addresses, uint16_t port,
+                         int (*listen_at)(struct hs_server *s, const char *ip))
+{
+    char ip[HS_IP_LEN] = "";
+    bool is_optional, is_bound = false;
+    while (hs_conf_next_address(&addresses, ip, &is_optional)) {
+        int err = listen_at(s, ip);
+        if (err != 0 && !(is_optional && hs_server_lacks_address(err)))
+            return hs_server_fail(
+                s, HS_EXIT_REFUSED,
+                "Cannot listen on %s, %s port %u: %s. Check '%s-bind' and '%s-port'.", ip, title,
+                (unsigned)port, strerror(-err), stem, stem);
+        is_bound = is_bound || err == 0;
+    }
+    return is_bound ? HS_EXIT_OK
+                    : hs_server_fail(s, HS_EXIT_REFUSED,
+                                     "No address of '%s-bind' exists on this host.", stem);
+}
+
 static int listen_dns(struct hs_server *s)
 {
     const struct hs_conf *c = s->conf;
-    char ip[HS_IP_LEN] = "";
-    bool is_optional, is_bound = false;
     if (c->dns_port == 0)
         return HS_EXIT_OK;
     discovery.dns = hs_dns_create(c->dns_domain, s->snapshot, hs_server_readers(s, 1));
     if (discovery.dns == NULL)
         return hs_server_fail(s, HS_EXIT_REFUSED, "Not enough memory for the DNS server.");
-    for (const char *at = c->dns_bind; hs_conf_next_address(&at, ip, &is_optional);) {
-        int err = listen_dns_at(s, ip);
-        if (err != 0 && !(is_optional && hs_server_lacks_address(err)))
-            return hs_server_fail(
-                s, HS_EXIT_REFUSED,
-                "Cannot listen on %s, DNS port %u: %s. Check 'dns-bind' and 'dns-port'.", ip,
-                (unsigned)c->dns_port, strerror(-err));
-        is_bound = is_bound || err == 0;
-    }
-    return is_bound ? HS_EXIT_OK
-                    : hs_server_fail(s, HS_EXIT_REFUSED,
-                                     "No address of 'dns-bind' exists on this host.");
+    return listen_on_all(s, "DNS", "dns", c->dns_bind, c->dns_port, listen_dns_at);
 }
 
 static int listen_consul(struct hs_server *s)
 {
     const struct hs_conf *c = s->conf;
-    char ip[HS_IP_LEN] = "";
-    bool is_optional, is_bound = false;
     if (c->consul_port == 0)
         return HS_EXIT_OK;
     discovery.consul =
@@ -102,19 +114,7 @@ static int listen_consul(struct hs_server *s)
         return hs_server_fail(s, HS_EXIT_REFUSED,
                               "Not enough memory or open files for consul-port.");
     s->on_change = hs_consul_wake(discovery.consul);
-    for (const char *at = c->consul_bind; hs_conf_next_address(&at, ip, &is_optional);) {
-        int fd = s->listen(s, (struct hs_listening){.ip = ip, .port = c->consul_port});
-        int err = fd < 0 ? fd : hs_consul_listen(discovery.consul, fd);
-        if (err != 0 && !(is_optional && hs_server_lacks_address(err)))
-            return hs_server_fail(
-                s, HS_EXIT_REFUSED,
-                "Cannot listen on %s, Consul port %u: %s. Check 'consul-bind' and 'consul-port'.",
-                ip, (unsigned)c->consul_port, strerror(-err));
-        is_bound = is_bound || err == 0;
-    }
-    return is_bound ? HS_EXIT_OK
-                    : hs_server_fail(s, HS_EXIT_REFUSED,
-                                     "No address of 'consul-bind' exists on this host.");
+    return listen_on_all(s, "Consul", "consul", c->consul_bind, c->consul_port, listen_consul_at);
 }
 
 int discovery_open(struct hs_server *s)

@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -214,12 +215,8 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
     if (err == 0)
         follow_link(f);
     snprintf(f->tmp, sizeof(f->tmp), "%s" TEMPORARY "%ld", f->path, (long)getpid());
-    const char *slash = strrchr(f->path, '/');
-    if (slash == NULL)
-        snprintf(f->dir, sizeof(f->dir), ".");
-    else
-        snprintf(f->dir, sizeof(f->dir), "%.*s", slash == f->path ? 1 : (int)(slash - f->path),
-                 f->path);
+    char copy[sizeof(f->path)];
+    snprintf(f->dir, sizeof(f->dir), "%s", dirname(memcpy(copy, f->path, sizeof(copy))));
     if (err == 0)
         err = recover_if_empty(f);
     if (err == 0)

@@ -11,7 +11,6 @@
 #include "hearsay/text_file.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -176,35 +175,24 @@ static uint32_t list_open(struct hs_topo_open *list, const uint16_t by_slot[HS_S
     return n;
 }
 
-static void note(struct nodesconf *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
-static void note(struct nodesconf *p, const char *fmt, ...)
-{
-    char *text = p->err->text;
-    size_t used = strlen(text);
-    va_list ap;
-    va_start(ap, fmt);
-    if (used > 0)
-        used += (size_t)snprintf(text + used, sizeof(p->err->text) - used, "; ");
-    if (used < sizeof(p->err->text))
-        vsnprintf(text + used, sizeof(p->err->text) - used, fmt, ap);
-    va_end(ap);
-}
-
 static void say_what_changed(struct nodesconf *p)
 {
+    struct hs_buffer out = hs_buffer_fixed(p->err->text, sizeof(p->err->text));
     if (p->vote_unsure)
-        note(p,
-             "the last newline is missing, and digits of the last vote may be: this node will not "
-             "vote up to epoch %" PRIu64,
-             p->t->current_epoch);
+        hs_buffer_printf(
+            &out,
+            "the last newline is missing, and digits of the last vote may be: this node will not "
+            "vote up to epoch %" PRIu64,
+            p->t->current_epoch);
     if (p->shards_mended > 0)
-        note(p,
-             "%u replicas had a different shard-id from their master, and now have their master's",
-             (unsigned)p->shards_mended);
+        hs_buffer_printf(
+            &out,
+            "%s%u replicas had a different shard-id from their master, and now have their master's",
+            out.n > 0 ? "; " : "", (unsigned)p->shards_mended);
     if (p->flags_dropped > 0)
-        note(p, "%u flags of a newer server were ignored ('%s'%s)", (unsigned)p->flags_dropped,
-             p->flag_dropped, p->flags_dropped > 1 ? ", ..." : "");
+        hs_buffer_printf(&out, "%s%u flags of a newer server were ignored ('%s'%s)",
+                         out.n > 0 ? "; " : "", (unsigned)p->flags_dropped, p->flag_dropped,
+                         p->flags_dropped > 1 ? ", ..." : "");
 }
 
 /* What needs the whole file: who is first, and what follows from others. */

@@ -22,6 +22,14 @@ static inline uint32_t writer_below(struct writer *w, uint32_t n)
     return hs_prng_below(&w->prng, n);
 }
 
+enum { DIFFERENTIAL_NODES_MAX = 80 }; /* a full mesh costs the square of its size */
+
+static inline void compare_with_full_mesh(struct writer *w)
+{
+    if (w->nodes <= DIFFERENTIAL_NODES_MAX)
+        writer_put(w, "differential\n");
+}
+
 void random_answers_scenario(struct writer *w, uint64_t seed);
 void random_upgrades_scenario(struct writer *w, uint64_t seed);
 void random_boots_scenario(struct writer *w, uint64_t seed);

@@ -7,20 +7,13 @@
 #include "random.h"
 
 enum {
-    FIRST_MS = 10000,            /* by then the cluster has formed */
-    DIFFERENTIAL_NODES_MAX = 80, /* a full mesh costs the square of its size */
-    MOVED_NODES_MAX = 200,       /* each takes a statement */
+    FIRST_MS = 10000,      /* by then the cluster has formed */
+    MOVED_NODES_MAX = 200, /* each takes a statement */
 };
 
 struct cluster {
     uint32_t masters, timeout_ms;
 };
-
-static void compare_with_full_mesh(struct writer *w)
-{
-    if (w->nodes <= DIFFERENTIAL_NODES_MAX)
-        writer_put(w, "differential\n");
-}
 
 /* Each of the first n masters has a successor after so many node timeouts, and time for an
  * election. */

@@ -9,20 +9,13 @@
 enum {
     FIRST_MS = 15000, /* by then the cluster has formed */
     BAN_MS = 60000,
-    NEWS_MS = 3000,              /* for news that needs no timeout */
-    SWITCHOVER_MS = 5000,        /* the time limit of CLUSTER FAILOVER */
-    DIFFERENTIAL_NODES_MAX = 80, /* a full mesh costs the square of its size */
+    NEWS_MS = 3000,       /* for news that needs no timeout */
+    SWITCHOVER_MS = 5000, /* the time limit of CLUSTER FAILOVER */
 };
 
 struct cluster {
     uint32_t masters, timeout_ms;
 };
-
-static void compare_with_full_mesh(struct writer *w)
-{
-    if (w->nodes <= DIFFERENTIAL_NODES_MAX)
-        writer_put(w, "differential\n");
-}
 
 static uint32_t some_replica(struct writer *w, struct cluster c)
 {
