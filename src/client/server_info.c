@@ -42,7 +42,7 @@ bool hs_info_differs(struct hs_arg text, const char *name, const char *value)
     return found.n > 0 && !hs_text_is(found, value);
 }
 
-/* 100 * major + minor, or 0. */
+/* "8.1.3" is 801; 0 if the text is no version. */
 static uint32_t version_of(struct hs_arg text)
 {
     uint64_t major, minor;

@@ -22,11 +22,6 @@ enum {
     CONNECTS = 256,
 };
 
-static bool draw(void *p, size_t n)
-{
-    return getrandom(p, n, 0) == (ssize_t)n;
-}
-
 static int no_memory(const struct daemon *d, const char *what)
 {
     return daemon_fail(d, DAEMON_REFUSED,
@@ -251,7 +246,7 @@ static int build_owner(struct daemon *d)
         .missed_ctx = d->watch,
         .moved = daemon_tell_address,
     };
-    if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
+    if (getrandom(&conf.core.seed, sizeof(conf.core.seed), 0) != (ssize_t)sizeof(conf.core.seed))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
     void *checkpoint = daemon_checkpoint_load(d, &conf.checkpoint);
     conf.follows_restart = d->has_checkpoint;

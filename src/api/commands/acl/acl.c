@@ -6,22 +6,20 @@ void commands_acl_whoami(struct call *c)
     hs_resp_bulk_str(c->out, c->s->user);
 }
 
-/* "default" is first, and in the text only if it was given rules. */
-static size_t users_begin(struct call *c, bool *is_default_told)
+/* "default" is first, and in the text only if it was given rules. Returns whether it was. */
+static bool users_begin(struct call *c)
 {
     size_t n = 0;
-    *is_default_told = hs_conf_user(&c->view->conf, "default", 7) != NULL;
+    bool has_default = hs_conf_user(&c->view->conf, "default", 7) != NULL;
     for (const char *p = c->view->conf.users; *p != '\0'; p++)
         n += *p == '\n';
-    hs_resp_array(c->out, n + !*is_default_told);
-    return n;
+    hs_resp_array(c->out, n + !has_default);
+    return has_default;
 }
 
 void commands_acl_users(struct call *c)
 {
-    bool told;
-    users_begin(c, &told);
-    if (!told)
+    if (!users_begin(c))
         hs_resp_bulk_str(c->out, "default");
     for (const char *p = c->view->conf.users; *p != '\0'; p = strchr(p, '\n') + 1)
         hs_resp_bulk(c->out, p, strcspn(p, " "));
@@ -38,10 +36,8 @@ void commands_acl_list(struct call *c)
 {
     struct hs_user u;
     char text[8 + HS_USER_LEN] = "default ";
-    bool told;
-    users_begin(c, &told);
     hs_user_get(&c->view->conf, "default", 7, &u);
-    if (!told)
+    if (!users_begin(c))
         put_line(c, text, 8 + hs_user_text(&u, text + 8));
     for (const char *p = c->view->conf.users; *p != '\0'; p = strchr(p, '\n') + 1)
         put_line(c, p, strcspn(p, "\n"));

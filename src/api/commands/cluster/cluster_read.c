@@ -2,17 +2,12 @@
  * arguments or are short; rendered.c has the others. */
 #include "session/listing.h"
 
-static void out_of_memory(struct call *c)
-{
-    commands_error(c->s, "ERR out of memory");
-}
-
 void commands_cluster_info(struct call *c)
 {
     struct hs_buffer out = {0};
     commands_cluster_info_text(&out, c);
     if (out.failed)
-        out_of_memory(c);
+        commands_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, out.p, out.n);
     hs_buffer_free(&out);
@@ -86,7 +81,7 @@ void commands_cluster_replicas(struct call *c)
         return;
     }
     if (!hs_owned_ranges_init(&r, t)) {
-        out_of_memory(c);
+        commands_error(c->s, "ERR out of memory");
         return;
     }
     put_replicas(c, master, &r);

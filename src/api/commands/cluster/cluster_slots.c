@@ -48,32 +48,28 @@ static bool are_slots_refused(struct call *c)
     return commands_refused_to_watcher(c, "give its slots to a master that has data");
 }
 
-void commands_cluster_addslots(struct call *c)
+/* Each range takes `words_n` arguments: a slot, or its first and its last slot. */
+static void change_slots(struct call *c, size_t words_n)
 {
     if (!is_del(c) && are_slots_refused(c))
         return;
-    struct commands_request *r = command_ranges(c, c->argc - 2, is_del(c));
-    if (r == NULL)
-        return;
-    for (size_t i = 2; i < c->argc; i++)
-        if (!add_range(r, &c->argv[i], &c->argv[i]))
+    struct commands_request *r = command_ranges(c, (c->argc - 2) / words_n, is_del(c));
+    for (size_t i = 2; r != NULL && i < c->argc; i += words_n)
+        if (!add_range(r, &c->argv[i], &c->argv[i + words_n - 1]))
             break;
+}
+
+void commands_cluster_addslots(struct call *c)
+{
+    change_slots(c, 1);
 }
 
 void commands_cluster_addslotsrange(struct call *c)
 {
-    if (c->argc % 2 != 0) {
+    if (c->argc % 2 != 0)
         commands_wrong_arity(c);
-        return;
-    }
-    if (!is_del(c) && are_slots_refused(c))
-        return;
-    struct commands_request *r = command_ranges(c, (c->argc - 2) / 2, is_del(c));
-    if (r == NULL)
-        return;
-    for (size_t i = 2; i < c->argc; i += 2)
-        if (!add_range(r, &c->argv[i], &c->argv[i + 1]))
-            break;
+    else
+        change_slots(c, 2);
 }
 
 void commands_cluster_flushslots(struct call *c)

@@ -4,7 +4,6 @@
  * owner decides the rest, and its verdict becomes the stock server's words. */
 #include "commands_int.h"
 
-#include <arpa/inet.h>
 #include <inttypes.h>
 
 /* What the owner said, as an error; text is the argument in question. */
@@ -147,12 +146,6 @@ bool commands_refused_to_watcher(struct call *c, const char *instead)
     return true;
 }
 
-static bool is_numeric_ip(const char *ip)
-{
-    unsigned char addr[sizeof(struct in6_addr)];
-    return inet_pton(AF_INET, ip, addr) == 1 || inet_pton(AF_INET6, ip, addr) == 1;
-}
-
 static bool is_port(int64_t v)
 {
     return v > 0 && v <= UINT16_MAX;
@@ -180,7 +173,7 @@ void commands_cluster_meet(struct call *c)
         return;
     }
     commands_arg_text(&c->argv[2], ip, sizeof(ip));
-    if (c->argv[2].n >= sizeof(ip) || !is_numeric_ip(ip) || !is_port(port) || !is_port(cport)) {
+    if (c->argv[2].n >= sizeof(ip) || !hs_wire_ip_valid(ip) || !is_port(port) || !is_port(cport)) {
         char host[300];
         commands_error(c->s, "ERR Invalid node address specified: %s:%s",
                        commands_arg_text(&c->argv[2], host, sizeof(host)),

@@ -6,9 +6,8 @@
 #include "cluster/calls.h"
 
 enum {
-    WIDTH_MAX = 256, /* successors probed at once (rule 13) */
-    HEAL_DIALS = 4,  /* cluster-wide dials to a down member per mesh timeout (rule 14) */
-    HEAL_BACKOFF_MAX = 10,
+    WIDTH_MAX = 256,       /* successors probed at once (rule 13) */
+    HEAL_DIALS = 4,        /* cluster-wide dials to a down member per mesh timeout (rule 14) */
     TOGETHER_TIMEOUTS = 2, /* the probes of one fault fail within this time */
     PROBES_MAX = 128,      /* new probes per review */
     CUT_OFF_PROBES = 8,    /* new probes per heartbeat period on a node without a majority */
