@@ -5,8 +5,10 @@
 #include "cluster/long_reply.h"
 #include "session/listing.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 /* Against chosen collisions of channel names. */
 static uint64_t random_seed(void)
@@ -73,6 +75,7 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
     a->slowlog = slowlog;
     a->acl_log = acl_log;
     a->loader = loader;
+    a->statm_fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
     a->next_client_id = 1;
     a->samples[0].at_ms = a->samples[1].at_ms = hs_clock().mono.ms;
     channels_init(&a->directory, random_seed());
@@ -116,6 +119,8 @@ void hs_commands_destroy(struct hs_commands *a)
     commands_slowlog_destroy(a->slowlog);
     commands_acl_log_destroy(a->acl_log);
     hs_tls_loader_destroy(a->loader);
+    if (a->statm_fd >= 0)
+        close(a->statm_fd);
     hs_lock_destroy(a->directory_lock);
     hs_lock_destroy(a->clients_lock);
     fini_reactors(a->reactors, a->conf.reactors);

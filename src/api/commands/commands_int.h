@@ -162,6 +162,7 @@ struct hs_commands {
     struct acl_log *acl_log;
     struct sample samples[2]; /* the older one first; under clients_lock */
     struct hs_tls_loader *loader;
+    int statm_fd; /* or -1; stays open, because opening it would cost a quarter of an INFO */
 };
 
 static inline void commands_charge(const struct reactor *r, int64_t bytes)

@@ -6,45 +6,65 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+enum {
+    NET_COUNTERS_MAX = 128, /* more would be left out of INFO; there are some 40 */
+    PLAIN_BYTES = 3000,     /* fits a plain INFO, so that the text never moves */
+};
+
+/* Most lines avoid printf(), which would take a third of the command's time. */
+static void put_text(struct hs_buffer *out, const char *name, const char *text)
+{
+    hs_buffer_puts(out, name);
+    hs_buffer_puts(out, ":");
+    hs_buffer_puts(out, text);
+    hs_buffer_puts(out, "\r\n");
+}
+
+static void put_number(struct hs_buffer *out, const char *name, uint64_t number)
+{
+    hs_buffer_puts(out, name);
+    hs_buffer_puts(out, ":");
+    hs_buffer_put_uint(out, number);
+    hs_buffer_puts(out, "\r\n");
+}
+
 static void section_server(struct hs_buffer *out, struct call *c)
 {
     const struct hs_published *v = c->view;
-    int64_t up_s = (hs_clock().mono.ms - v->started_at.ms) / 1000;
+    struct hs_now now = hs_clock();
+    uint64_t up_s = (uint64_t)(now.mono.ms - v->started_at.ms) / 1000;
     struct utsname os = {0};
     uname(&os);
-    hs_buffer_printf(out,
-                     "redis_version:%s\r\nredis_git_sha1:00000000\r\nredis_git_dirty:0\r\n"
-                     "redis_build_id:0\r\nredis_mode:cluster\r\nserver_name:hearsay\r\n"
-                     "hearsay_version:%s\r\nos:%s %s %s\r\narch_bits:%zu\r\n",
-                     HS_COMMANDS_REDIS_VERSION, HS_VERSION, os.sysname, os.release, os.machine,
-                     sizeof(void *) * 8);
-    hs_buffer_printf(out,
-                     "multiplexing_api:%s\r\nprocess_id:%d\r\nprocess_supervised:%s\r\n"
-                     "run_id:%s\r\ntcp_port:%u\r\nserver_time_usec:%" PRId64 "\r\n",
-                     hs_net_backend(*c->a->conf.net), (int)getpid(),
-                     v->conf.supervised == 0 ? "no" : "yes", c->a->run_id,
-                     v->conf.port != 0 ? v->conf.port : v->conf.tls_port, commands_now_ms() * 1000);
-    hs_buffer_printf(out,
-                     "uptime_in_seconds:%" PRId64 "\r\nuptime_in_days:%" PRId64
-                     "\r\nhz:10\r\nconfigured_hz:10\r\nexecutable:%s\r\nconfig_file:%s\r\n"
-                     "io_threads_active:%u\r\n",
-                     up_s, up_s / 86400, c->a->conf.executable, c->a->conf.config_file,
-                     c->a->conf.reactors);
+    put_text(out, "redis_version", HS_COMMANDS_REDIS_VERSION);
+    hs_buffer_puts(out, "redis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_id:0\r\n"
+                        "redis_mode:cluster\r\nserver_name:hearsay\r\n");
+    put_text(out, "hearsay_version", HS_VERSION);
+    hs_buffer_printf(out, "os:%s %s %s\r\n", os.sysname, os.release, os.machine);
+    put_number(out, "arch_bits", sizeof(void *) * 8);
+    put_text(out, "multiplexing_api", hs_net_backend(*c->a->conf.net));
+    put_number(out, "process_id", (uint64_t)getpid());
+    put_text(out, "process_supervised", v->conf.supervised == 0 ? "no" : "yes");
+    put_text(out, "run_id", c->a->run_id);
+    put_number(out, "tcp_port", v->conf.port != 0 ? v->conf.port : v->conf.tls_port);
+    put_number(out, "server_time_usec", (uint64_t)now.wall.ms * 1000);
+    put_number(out, "uptime_in_seconds", up_s);
+    put_number(out, "uptime_in_days", up_s / 86400);
+    hs_buffer_puts(out, "hz:10\r\nconfigured_hz:10\r\n");
+    put_text(out, "executable", c->a->conf.executable);
+    put_text(out, "config_file", c->a->conf.config_file);
+    put_number(out, "io_threads_active", c->a->conf.reactors);
     if (v->conf.availability_zone[0] != '\0')
-        hs_buffer_printf(out, "availability_zone:%s\r\n", v->conf.availability_zone);
-    hs_buffer_printf(out, "hearsay_build:%s\r\n", hs_build_version);
+        put_text(out, "availability_zone", v->conf.availability_zone);
+    put_text(out, "hearsay_build", hs_build_version);
 }
 
 static void section_clients(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
-    hs_buffer_printf(out,
-                     "connected_clients:%" PRIu64 "\r\ncluster_connections:%u\r\nmaxclients:%u\r\n"
-                     "blocked_clients:0\r\n",
-                     counts[HS_COMMANDS_CLIENTS], hs_topo_links(c->view->topo),
-                     c->view->conf.maxclients);
+    put_number(out, "connected_clients", counts[HS_COMMANDS_CLIENTS]);
+    put_number(out, "cluster_connections", hs_topo_links(c->view->topo));
+    put_number(out, "maxclients", c->view->conf.maxclients);
+    hs_buffer_puts(out, "blocked_clients:0\r\n");
 }
-
-enum { NET_COUNTERS_MAX = 128 }; /* more would be left out of INFO; there are some 40 */
 
 uint64_t commands_net_counter(const struct call *c, const char *name)
 {
@@ -66,8 +86,9 @@ static void put_bytes(struct hs_buffer *out, const char *name, uint64_t bytes)
         n /= 1024;
         i++;
     }
-    hs_buffer_printf(out, "%s:%" PRIu64 "\r\n%s_human:%.*f%c\r\n", name, bytes, name, i > 0 ? 2 : 0,
-                     n, units[i]);
+    put_number(out, name, bytes);
+    hs_buffer_puts(out, name);
+    hs_buffer_printf(out, "_human:%.*f%c\r\n", i > 0 ? 2 : 0, n, units[i]);
 }
 
 static void section_memory(struct hs_buffer *out, struct call *c, const uint64_t *counts)
@@ -77,49 +98,46 @@ static void section_memory(struct hs_buffer *out, struct call *c, const uint64_t
     put_bytes(out, "used_memory_peak", counts[HS_COMMANDS_RSS_PEAK]);
     put_bytes(out, "total_system_memory",
               (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE));
-    put_bytes(out, "maxmemory", 0);
-    hs_buffer_printf(out,
-                     "maxmemory_policy:noeviction\r\nmem_allocator:mimalloc\r\n"
-                     "mem_cluster_links:%" PRIu64 "\r\n",
-                     commands_net_counter(c, "frame_bytes_now") +
-                         commands_net_counter(c, "unsent_now"));
+    hs_buffer_puts(out, "maxmemory:0\r\nmaxmemory_human:0B\r\nmaxmemory_policy:noeviction\r\n"
+                        "mem_allocator:mimalloc\r\n");
+    put_number(out, "mem_cluster_links",
+               commands_net_counter(c, "frame_bytes_now") + commands_net_counter(c, "unsent_now"));
 }
 
 static void section_persistence(struct hs_buffer *out, struct call *c)
 {
-    const struct hs_published *v = c->view;
-    hs_buffer_printf(out,
-                     "loading:0\r\nrdb_changes_since_last_save:0\r\nrdb_bgsave_in_progress:0\r\n"
-                     "rdb_last_bgsave_status:ok\r\naof_enabled:0\r\naof_rewrite_in_progress:0\r\n"
-                     "aof_last_write_status:ok\r\nhearsay_save_failures:%" PRIu64
-                     "\r\nhearsay_save_error:%s\r\n",
-                     v->save_failures, v->save_error);
+    hs_buffer_puts(out, "loading:0\r\nrdb_changes_since_last_save:0\r\nrdb_bgsave_in_progress:0\r\n"
+                        "rdb_last_bgsave_status:ok\r\naof_enabled:0\r\n"
+                        "aof_rewrite_in_progress:0\r\naof_last_write_status:ok\r\n");
+    put_number(out, "hearsay_save_failures", c->view->save_failures);
+    put_text(out, "hearsay_save_error", c->view->save_error);
+}
+
+static void put_count(struct hs_buffer *out, const uint64_t *counts, enum hs_commands_counter i)
+{
+    put_number(out, hs_commands_counter_name(i), counts[i]);
 }
 
 static void section_stats(struct hs_buffer *out, struct call *c, const uint64_t *counts)
 {
     double commands_s, bytes_in_s;
     commands_rates(c->a, counts, &commands_s, &bytes_in_s);
-    hs_buffer_printf(out,
-                     "instantaneous_ops_per_sec:%.0f\r\ninstantaneous_input_kbps:%.2f\r\n"
-                     "client_output_buffer_limit_disconnections:%" PRIu64 "\r\n",
-                     commands_s, bytes_in_s / 1024,
-                     commands_net_counter(c, "clients_slow") +
-                         commands_net_counter(c, "clients_over"));
-    hs_buffer_printf(out,
-                     "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
-                     "\r\ntotal_net_input_bytes:%" PRIu64 "\r\nrejected_connections:%" PRIu64 "\r\n"
-                     "expired_keys:0\r\nevicted_keys:0\r\nkeyspace_hits:0\r\nkeyspace_misses:0\r\n",
-                     counts[HS_COMMANDS_CONNECTIONS], counts[HS_COMMANDS_COMMANDS],
-                     counts[HS_COMMANDS_BYTES_IN], commands_net_counter(c, "clients_refused"));
-    hs_buffer_printf(out,
-                     "pubsub_channels:%" PRIu64 "\r\npubsub_patterns:%" PRIu64
-                     "\r\npubsubshard_channels:%" PRIu64 "\r\ntotal_error_replies:%" PRIu64 "\r\n",
-                     counts[HS_COMMANDS_CHANNELS], counts[HS_COMMANDS_PATTERNS],
-                     counts[HS_COMMANDS_SHARD_CHANNELS], counts[HS_COMMANDS_ERRORS]);
+    hs_buffer_printf(out, "instantaneous_ops_per_sec:%.0f\r\ninstantaneous_input_kbps:%.2f\r\n",
+                     commands_s, bytes_in_s / 1024);
+    put_number(out, "client_output_buffer_limit_disconnections",
+               commands_net_counter(c, "clients_slow") + commands_net_counter(c, "clients_over"));
+    put_count(out, counts, HS_COMMANDS_CONNECTIONS);
+    put_count(out, counts, HS_COMMANDS_COMMANDS);
+    put_count(out, counts, HS_COMMANDS_BYTES_IN);
+    put_number(out, "rejected_connections", commands_net_counter(c, "clients_refused"));
+    hs_buffer_puts(out,
+                   "expired_keys:0\r\nevicted_keys:0\r\nkeyspace_hits:0\r\nkeyspace_misses:0\r\n");
+    put_count(out, counts, HS_COMMANDS_CHANNELS);
+    put_count(out, counts, HS_COMMANDS_PATTERNS);
+    put_count(out, counts, HS_COMMANDS_SHARD_CHANNELS);
+    put_count(out, counts, HS_COMMANDS_ERRORS);
     for (int i = HS_COMMANDS_DENIED_AUTH; i <= HS_COMMANDS_DENIED_CHANNEL; i++)
-        hs_buffer_printf(out, "%s:%" PRIu64 "\r\n",
-                         hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
+        put_count(out, counts, (enum hs_commands_counter)i);
 }
 
 static void section_cpu(struct hs_buffer *out, struct call *c, const uint64_t *counts)
@@ -153,7 +171,13 @@ static void section_errorstats(struct hs_buffer *out, struct call *c)
 static void section_cluster(struct hs_buffer *out, struct call *c)
 {
     (void)c;
-    hs_buffer_printf(out, "cluster_enabled:1\r\n");
+    hs_buffer_puts(out, "cluster_enabled:1\r\n");
+}
+
+static void put_prefixed(struct hs_buffer *out, const char *prefix, const char *name, uint64_t n)
+{
+    hs_buffer_puts(out, prefix);
+    put_number(out, name, n);
 }
 
 /* What every module counts, each under its module's name. "_now" and "_max" values
@@ -164,21 +188,18 @@ static void section_hearsay(struct hs_buffer *out, struct call *c, const uint64_
     const char *const *names;
     uint64_t values[NET_COUNTERS_MAX];
     uint32_t n = hs_net_counters(*c->a->conf.net, &names, values, NET_COUNTERS_MAX);
-    hs_buffer_printf(out, "io_backend:%s\r\n", hs_net_backend(*c->a->conf.net));
+    put_text(out, "io_backend", hs_net_backend(*c->a->conf.net));
     for (uint32_t i = 0; i < n; i++)
-        hs_buffer_printf(out, "net_%s:%" PRIu64 "\r\n", names[i], values[i]);
+        put_prefixed(out, "net_", names[i], values[i]);
     for (uint32_t i = 0; i < HS_OWNER_COUNTERS; i++)
-        hs_buffer_printf(out, "owner_%s:%" PRIu64 "\r\n", hs_owner_counter_name(i),
-                         v->owner_counters[i]);
+        put_prefixed(out, "owner_", hs_owner_counter_name(i), v->owner_counters[i]);
     for (uint32_t i = 0; i < v->core_counters_n; i++)
-        hs_buffer_printf(out, "core_%s:%" PRIu64 "\r\n", hs_core_counter_name(i),
-                         v->core_counters[i]);
+        put_prefixed(out, "core_", hs_core_counter_name(i), v->core_counters[i]);
     for (uint32_t i = 0; i < hs_events_counters_n(); i++)
-        hs_buffer_printf(out, "watch_%s:%" PRIu64 "\r\n", hs_events_counter_name(i),
-                         hs_events_counter(c->a->conf.watch, i));
+        put_prefixed(out, "watch_", hs_events_counter_name(i),
+                     hs_events_counter(c->a->conf.watch, i));
     for (int i = HS_COMMANDS_RENDERS; i <= HS_COMMANDS_SUBSCRIPTIONS_REFUSED; i++)
-        hs_buffer_printf(out, "%s:%" PRIu64 "\r\n",
-                         hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
+        put_count(out, counts, (enum hs_commands_counter)i);
 }
 
 static const struct {
@@ -222,7 +243,9 @@ void commands_info_text(struct hs_buffer *out, struct call *c)
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
         if (!is_wanted(c, i))
             continue;
-        hs_buffer_printf(out, "%s# %s\r\n", out->n > 0 ? "\r\n" : "", sections[i].title);
+        hs_buffer_puts(out, out->n > 0 ? "\r\n# " : "# ");
+        hs_buffer_puts(out, sections[i].title);
+        hs_buffer_puts(out, "\r\n");
         if (sections[i].put != NULL) {
             sections[i].put(out, c);
             continue;
@@ -237,6 +260,7 @@ void commands_info_text(struct hs_buffer *out, struct call *c)
 void commands_cmd_info(struct call *c)
 {
     struct hs_buffer out = {0};
+    hs_buffer_reserve(&out, PLAIN_BYTES);
     commands_info_text(&out, c);
     if (out.failed)
         commands_error(c->s, "ERR out of memory");

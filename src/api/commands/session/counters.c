@@ -1,6 +1,7 @@
 /* counters.c - what the client port counts, in one place for INFO and the metrics. */
 #include "commands_int.h"
 
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -47,18 +48,13 @@ uint64_t hs_commands_errors(const struct hs_commands *a, uint32_t code)
     return n;
 }
 
-/* Resident bytes; 0 where the kernel does not say. */
-static uint64_t resident_bytes(void)
+/* Resident bytes, the second number of statm; 0 where the kernel does not say. */
+static uint64_t resident_bytes(const struct hs_commands *a)
 {
-    unsigned long long total = 0;
-    unsigned long long pages = 0;
-    FILE *f = fopen("/proc/self/statm", "re");
-    if (f == NULL)
-        return 0;
-    if (fscanf(f, "%llu %llu", &total, &pages) != 2)
-        pages = 0;
-    fclose(f);
-    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    char text[64] = "";
+    const char *pages =
+        pread(a->statm_fd, text, sizeof(text) - 1, 0) > 0 ? strchr(text, ' ') : NULL;
+    return pages == NULL ? 0 : strtoull(pages, NULL, 10) * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 static uint64_t micros(const struct timeval *t)
@@ -66,11 +62,11 @@ static uint64_t micros(const struct timeval *t)
     return (uint64_t)t->tv_sec * 1000000 + (uint64_t)t->tv_usec;
 }
 
-static void count_process(uint64_t values[HS_COMMANDS_COUNTERS])
+static void count_process(const struct hs_commands *a, uint64_t values[HS_COMMANDS_COUNTERS])
 {
     struct rusage use;
     getrusage(RUSAGE_SELF, &use);
-    values[HS_COMMANDS_RSS] = resident_bytes();
+    values[HS_COMMANDS_RSS] = resident_bytes(a);
     values[HS_COMMANDS_RSS_PEAK] = (uint64_t)use.ru_maxrss * 1024;
     values[HS_COMMANDS_CPU_SYS_US] = micros(&use.ru_stime);
     values[HS_COMMANDS_CPU_USER_US] = micros(&use.ru_utime);
@@ -112,7 +108,7 @@ void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COU
     values[HS_COMMANDS_SHARD_CHANNELS] = a->directory.kinds[TOPIC_SHARD].by_name.n;
     hs_lock_release(a->directory_lock);
     values[HS_COMMANDS_LOG_LINES_LOST] = hs_log_lost();
-    count_process(values);
+    count_process(a, values);
 }
 
 /* Stock servers take samples ten times a second, idle ones too. Here who looks every few seconds

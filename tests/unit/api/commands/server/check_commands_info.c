@@ -2,6 +2,8 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
+#include <sys/resource.h>
+
 static double field(const char *section, const char *name)
 {
     char line[64];
@@ -38,6 +40,24 @@ START_TEST(memory_is_told_to_people_too)
 }
 END_TEST
 
+START_TEST(memory_is_current_while_no_descriptor_is_free)
+{
+    enum { BYTES = 16 << 20 };
+    struct rlimit limit;
+    double before = field("memory", "used_memory");
+    char *block = hs_alloc(BYTES);
+
+    for (size_t off = 0; off < BYTES; off += 1024)
+        ((volatile char *)block)[off] = 1;
+    getrlimit(RLIMIT_NOFILE, &limit);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_cur = 0, .rlim_max = limit.rlim_max});
+    double after = field("memory", "used_memory");
+    setrlimit(RLIMIT_NOFILE, &limit);
+    hs_free(block);
+    ck_assert_double_gt(after, before + BYTES / 2.0);
+}
+END_TEST
+
 START_TEST(latencystats_tells_how_long_most_calls_took)
 {
     struct cmdstat *ping =
@@ -58,6 +78,7 @@ int main(void)
     const TTest *const tests[] = {
         rates_are_those_since_an_info_some_time_ago,
         memory_is_told_to_people_too,
+        memory_is_current_while_no_descriptor_is_free,
         latencystats_tells_how_long_most_calls_took,
     };
     return hs_test_main(fake_suite("admin_info", tests, sizeof(tests) / sizeof(tests[0])));
