@@ -19,8 +19,14 @@ enum {
     PUBSUB_PENDING = 8192,    /* and of pub/sub, each up to 64 messages of a client: a burst, */
     PUBSUB_BYTES = 20 << 20,  /* in a third of the chunks */
     CLIENT_OUTBUF = 64 << 20, /* a CLUSTER SLOTS of 16384 ranges is below 4 MiB */
-    CONNECTS = 256,
+    CONNECTS = 768,           /* dials in 100 ms; heartbeats wait about 3 ms for a slice of them */
+    SECURE_CONNECTS = 256,    /* the same with TLS: a reactor has room for that many handshakes */
 };
+
+static bool has_secure_bus(const struct daemon *d)
+{
+    return d->conf.tls_cluster || d->keyring != NULL;
+}
 
 static int no_memory(const struct daemon *d, const char *what)
 {
@@ -146,7 +152,7 @@ static int build_net(struct daemon *d)
                                                 : HS_BBR_NEVER,
         .backlog = (int)c->tcp_backlog,
         .tls = d->tls,
-        .bus_tls = c->tls_cluster || d->keyring != NULL,
+        .bus_tls = has_secure_bus(d),
         .keyring = d->keyring,
     };
     hs_owner_net_tune(c, &conf.tune);
@@ -225,7 +231,7 @@ static int build_owner(struct daemon *d)
             {
                 .nodes_max = d->conf.nodes_max,
                 .links_max = d->reactors_n * d->conns_max,
-                .connects_max = CONNECTS,
+                .connects_max = has_secure_bus(d) ? SECURE_CONNECTS : CONNECTS,
                 .mesh_nodes = hs_conf_may_relay(&d->conf) ? HS_MESH_NODES : 0,
                 .repair_mib = HS_REPAIR_MIB,
             },
