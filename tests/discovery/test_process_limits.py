@@ -47,7 +47,7 @@ class Limits(ConsulCase):
         self.assertEqual(answers(node, "+tcp", "web.service.hearsay"), [host(1)])
 
         def is_reported():
-            self.connect(node.port, b"").close()
+            self.connect(node.port, b"")  # stays open, in case a lower descriptor has become free
             return "admit further clients" in str(operator.call("HEARSAY", "STATUS"))
         self.wait(is_reported)
 
