@@ -24,6 +24,7 @@ enum {
     HS_RENDER_INLINE_MAX = 1024,
     HS_RENDER_BYTES_MAX = 256 << 20, /* twice the list of 256,000 instances with three tags */
     HS_RENDER_SPARE_BYTES = 32 << 20,
+    HS_RENDER_SHARES = 4,
 };
 
 /* There is room for two of the largest text, so one slow reader holds up nobody. */
@@ -39,8 +40,8 @@ static inline size_t hs_render_allowance(size_t largest)
 static inline int64_t hs_render_resume_us(int64_t resume_us, hs_mono began, int64_t cpu_ns,
                                           int64_t credit_ms)
 {
-    enum { SHARES = 4 };
-    return hs_max(resume_us, (began.ms - SHARES * credit_ms) * 1000) + SHARES * cpu_ns / 1000;
+    return hs_max(resume_us, (began.ms - HS_RENDER_SHARES * credit_ms) * 1000) +
+           HS_RENDER_SHARES * cpu_ns / 1000;
 }
 
 struct hs_renderer;
@@ -54,7 +55,7 @@ struct hs_renderer_conf {
     void *ctx;
     int64_t wait_ms;    /* for memory, while none is returned. 0: two seconds */
     int64_t overdue_ms; /* see hs_renderer_is_overdue(). 0: ten seconds */
-    int64_t credit_ms;  /* see hs_render_resume_us(). 0: the thread never pauses */
+    int64_t credit_ms;  /* see hs_render_resume_us(). 0: one second */
 };
 
 struct hs_rendered {

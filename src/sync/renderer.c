@@ -4,6 +4,9 @@
  *
  * One lock protects the lists, the states and the counts. Nobody holds it while rendering or
  * freeing a text, because unmapping a large text takes many milliseconds.
+ *
+ * The thread pauses once it has used up its share of CPU time. A client that repeats a query
+ * without rest should not make all others wait, so a query that has been rare skips the pause.
  */
 #include "hearsay/renderer.h"
 
@@ -18,8 +21,13 @@
 enum {
     WAIT_MS = 2000,     /* less than the timeouts of hearsayctl and Prometheus */
     OVERDUE_MS = 10000, /* enough for the largest text at 200 Mbit/s */
+    CREDIT_MS = 1000,   /* a dozen of the longest lists need not wait */
     REMIND_MS = 250,    /* while memory is short, so that the port looks for overdue readers */
 };
+
+/* Queries fall into classes by their hash. A class is rare again after REST times the CPU time of
+ * its last rendering, so all rare queries together cannot exceed the share either. */
+enum { CLASSES = 64, REST = CLASSES * HS_RENDER_SHARES };
 
 enum state { QUEUED, RUNNING, DONE };
 
@@ -47,7 +55,7 @@ struct hs_renderer {
     bool has_thread, stops;
     atomic_bool is_short;
     size_t bytes;
-    int64_t resume_us; /* mono */
+    int64_t resume_us, rare_at_ms[CLASSES]; /* mono */
     TAILQ_HEAD(, hs_rendering) queue, done, dropped;
 };
 
@@ -60,6 +68,7 @@ struct hs_renderer *hs_renderer_create(const struct hs_renderer_conf *conf)
     r->conf = *conf;
     r->conf.wait_ms = conf->wait_ms != 0 ? conf->wait_ms : WAIT_MS;
     r->conf.overdue_ms = conf->overdue_ms != 0 ? conf->overdue_ms : OVERDUE_MS;
+    r->conf.credit_ms = conf->credit_ms != 0 ? conf->credit_ms : CREDIT_MS;
     pthread_mutex_init(&r->lock, NULL);
     pthread_condattr_init(&clock);
     pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
@@ -163,18 +172,17 @@ static void discard(struct hs_renderer *r, struct hs_rendering *x)
     TAILQ_INSERT_TAIL(&r->dropped, x, link);
 }
 
-static void render_first(struct hs_renderer *r)
+static void render_one(struct hs_renderer *r, struct hs_rendering *x)
 {
-    struct hs_rendering *x = TAILQ_FIRST(&r->queue);
     TAILQ_REMOVE(&r->queue, x, link);
     atomic_store(&x->state, RUNNING);
     pthread_mutex_unlock(&r->lock);
     hs_mono began = hs_clock().mono;
     int64_t cpu_ns = hs_clock_cpu_ns();
     x->result = x->render(r->conf.ctx, x->args, &x->quota);
-    if (r->conf.credit_ms != 0)
-        r->resume_us =
-            hs_render_resume_us(r->resume_us, began, hs_clock_cpu_ns() - cpu_ns, r->conf.credit_ms);
+    cpu_ns = hs_clock_cpu_ns() - cpu_ns;
+    r->resume_us = hs_render_resume_us(r->resume_us, began, cpu_ns, r->conf.credit_ms);
+    r->rare_at_ms[x->hash % CLASSES] = began.ms + REST * cpu_ns / 1000000;
     pthread_mutex_lock(&r->lock);
     x->result.is_at_limit = x->limit[0] != '\0';
     if (x->result.is_at_limit)
@@ -200,6 +208,15 @@ static void rest(struct hs_renderer *r)
         pthread_cond_wait(&r->news, &r->lock);
 }
 
+/* The oldest rendering that may begin, or NULL. */
+static struct hs_rendering *find_due(const struct hs_renderer *r, int64_t now_ms)
+{
+    struct hs_rendering *x = TAILQ_FIRST(&r->queue);
+    while (x != NULL && now_ms < hs_min(r->resume_us / 1000, r->rare_at_ms[x->hash % CLASSES]))
+        x = TAILQ_NEXT(x, link);
+    return x;
+}
+
 static void *run(void *renderer)
 {
     struct hs_renderer *r = renderer;
@@ -212,13 +229,14 @@ static void *run(void *renderer)
     while (!r->stops) {
         if (free_dropped(r))
             continue;
-        int64_t pause_ms = r->resume_us / 1000 - hs_clock().mono.ms;
-        if (TAILQ_EMPTY(&r->queue))
+        int64_t now_ms = hs_clock().mono.ms;
+        struct hs_rendering *x = find_due(r, now_ms);
+        if (x != NULL)
+            render_one(r, x);
+        else if (TAILQ_EMPTY(&r->queue))
             rest(r);
-        else if (pause_ms > 0)
-            await_news(r, pause_ms);
         else
-            render_first(r);
+            await_news(r, r->resume_us / 1000 - now_ms);
     }
     pthread_mutex_unlock(&r->lock);
     return NULL;
@@ -281,7 +299,7 @@ struct hs_rendering *hs_rendering_start(struct hs_renderer *r, hs_render_functio
     new->quota.take = take;
     new->renderer = r;
     new->render = render;
-    new->hash = hs_hash(args, args_n);
+    new->hash = hs_hash(args, args_n) >> 32; /* its low bits ignore the high bits of each byte */
     new->args_n = args_n;
     memcpy(new->args, args, args_n);
     pthread_mutex_lock(&r->lock);

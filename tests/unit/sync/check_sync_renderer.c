@@ -97,6 +97,32 @@ START_TEST(equal_requests_share_only_a_rendering_that_has_not_begun)
 }
 END_TEST
 
+static struct hs_rendered render_slowly(void *ctx, void *args, struct hs_quota *quota)
+{
+    enum { CPU_NS = 50000000 }; /* the query is rare again after 13 s */
+    for (int64_t until_ns = hs_clock_cpu_ns() + CPU_NS; hs_clock_cpu_ns() < until_ns;)
+        continue;
+    return render(ctx, args, quota);
+}
+
+/* With a negative credit, the first rendering uses up the thread's share. */
+START_TEST(beyond_its_share_the_thread_renders_only_rare_queries)
+{
+    struct order o = {.bytes = 10};
+    renderer = hs_renderer_create(
+        &(struct hs_renderer_conf){.name = "render", .wake = wake, .credit_ms = -FOR_EVER_MS});
+    struct hs_rendering *first = hs_rendering_start(renderer, render_slowly, &o, sizeof(o));
+    ck_assert_uint_eq(turn_of(first), 1);
+    struct hs_rendering *repeated = hs_rendering_start(renderer, render_slowly, &o, sizeof(o));
+    struct hs_rendering *rare = start(20);
+    ck_assert_uint_eq(turn_of(rare), 2);
+    ck_assert_ptr_null(hs_rendering_result(repeated));
+    hs_rendering_drop(first);
+    hs_rendering_drop(repeated);
+    hs_rendering_drop(rare);
+}
+END_TEST
+
 START_TEST(a_text_may_reach_the_limit_but_not_exceed_it)
 {
     create(FOR_EVER_MS, 0);
@@ -173,6 +199,7 @@ int main(void)
     tcase_set_timeout(t, 120);
     tcase_add_checked_fixture(t, NULL, tear_down);
     tcase_add_test(t, equal_requests_share_only_a_rendering_that_has_not_begun);
+    tcase_add_test(t, beyond_its_share_the_thread_renders_only_rare_queries);
     tcase_add_test(t, a_text_may_reach_the_limit_but_not_exceed_it);
     tcase_add_test(t, unread_texts_fill_the_spare_memory_and_twice_the_largest_text);
     tcase_add_loop_test(t, a_rendering_waits_for_the_memory_of_an_overdue_text, 0, 2);
