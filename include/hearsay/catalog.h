@@ -17,6 +17,9 @@
 /* The error while hs_topo.has_list is false. */
 #define HS_CATALOG_NO_LIST "this node does not have the cluster's member list yet"
 
+/* With a service's name, the pub/sub channel that has a message when the service changes. */
+#define HS_SERVICE_CHANNEL "__hearsay__:service:"
+
 enum { HS_CATALOG_ID_LEN = 12 }; /* a prefix of the node ID names a member, as names can repeat */
 
 /* Only HS_INSTANCE_PASSING gets traffic. If several states apply, the last in this list wins. */
@@ -183,6 +186,10 @@ struct hs_description {
 /* False after the member's last instance. */
 bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
                          struct hs_description *out);
+
+/* Speeds up a loop that describes the n instances at v. Call it with each of the loop's indexes. */
+void hs_catalog_read_ahead(const struct hs_topo *t, const struct hs_instance *v, uint32_t n,
+                           uint32_t i);
 
 /* Why the member is drained, or "". Only its instances announce the reason. The result is in the
  * snapshot. */

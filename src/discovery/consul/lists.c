@@ -64,6 +64,8 @@ static void put_instances(struct output *o, enum endpoint endpoint)
     for (enum place place = o->is_near ? PLACE_OWN : PLACE_FAR; place <= last; place++) {
         for (uint32_t i = 0; i < s.n && !o->text.failed; i++) {
             const struct hs_instance *in = &s.v[i];
+            if (o->filter.tag_keys_n == 0 && place == PLACE_FAR)
+                hs_catalog_read_ahead(t, s.v, s.n, i);
             if (!filter_takes(&o->filter, in) ||
                 (in->standing == HS_STANDING_KEPT ? PLACE_KEPT : place_of(o, in->node)) != place)
                 continue;

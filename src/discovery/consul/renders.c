@@ -5,8 +5,6 @@
  */
 #include "consul_int.h"
 
-enum { CREDIT_MS = 1000 }; /* of CPU time: a dozen of the longest lists need not wait */
-
 /* The arguments of a rendering. */
 struct order {
     struct edition edition; /* set by the renderer */
@@ -31,11 +29,12 @@ static struct tag_memo *memo_of(struct hs_consul *s, const struct order *o)
     return memo;
 }
 
-/* A copy holds the snapshot for about as long as reading the tags of one instance per member. */
+/* A copy holds the snapshot for about as long as reading the tags of three instances per member. */
 static bool needs_copy(const struct query *q, const struct hs_topo *t, const struct tag_memo *memo)
 {
     struct filter f = filter_of(t, q);
-    return t->has_list && (memo == NULL || tag_lists_work(memo, &f, t->nodes_n) > t->nodes_n);
+    size_t work_max = 3 * (size_t)t->nodes_n;
+    return t->has_list && (memo == NULL || tag_lists_work(memo, &f, work_max) > work_max);
 }
 
 /* On the renderer's thread. */
@@ -73,8 +72,8 @@ static void wake(void *server)
 
 bool renders_init(struct hs_consul *s)
 {
-    s->renderer = hs_renderer_create(&(struct hs_renderer_conf){
-        .name = "render-consul", .wake = wake, .ctx = s, .credit_ms = CREDIT_MS});
+    s->renderer = hs_renderer_create(
+        &(struct hs_renderer_conf){.name = "render-consul", .wake = wake, .ctx = s});
     return s->renderer != NULL;
 }
 

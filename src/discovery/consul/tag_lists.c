@@ -69,10 +69,13 @@ static void put_service(struct hs_buffer *out, const struct hs_instances *list,
 {
     json_t *sets = json_object();
     struct hs_description about;
-    for (const struct hs_instance *in = list->v; in < list->v + list->n && !out->failed; in++)
+    for (uint32_t i = 0; i < list->n && !out->failed; i++) {
+        const struct hs_instance *in = &list->v[i];
+        hs_catalog_read_ahead(f->topo, list->v, list->n, i);
         if (filter_takes_node(f, in->node) &&
             hs_catalog_describe(f->topo, in->node, in->index, &about))
             out->failed = !add_tags(sets, &about.definition);
+    }
     for (void *it = json_object_iter(sets); it != NULL; it = json_object_iter_next(sets, it)) {
         json_t *set = json_object_iter_value(it);
         hs_json_open(out, json_object_iter_key(it), '[');

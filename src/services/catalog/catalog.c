@@ -215,6 +215,26 @@ bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
     return true;
 }
 
+/* A definition lies behind three pointers, and each is a cache miss in a large fleet. In this short
+ * loop the misses of several instances overlap. */
+void hs_catalog_read_ahead(const struct hs_topo *t, const struct hs_instance *v, uint32_t n,
+                           uint32_t i)
+{
+    enum { BATCH = 16 };
+    for (uint32_t k = i; i % BATCH == 0 && k < i + BATCH && k < n; k++) {
+        const struct hs_listing *l = hs_topo_listing(t, v[k].node);
+        __builtin_prefetch(t->nodes[v[k].node].ip);
+        __builtin_prefetch(t->nodes[v[k].node].nodename);
+        __builtin_prefetch(t->nodes[v[k].node].tags);
+        if (l == NULL)
+            continue;
+        struct hs_fields fields = l->definitions->v[v[k].index].fields;
+        __builtin_prefetch(fields.p);
+        __builtin_prefetch(fields.p + (fields.end - fields.p) / 2);
+        __builtin_prefetch(fields.end - 1);
+    }
+}
+
 /* ---- the names of members ---- */
 
 struct name {

@@ -97,6 +97,8 @@ static struct answer select_for(const struct listing *l, const struct question *
     for (size_t k = 0; k < q->tags_n; k++)
         query.key = hs_wire_mix(query.key, hs_hash(q->tags[k]->p, q->tags[k]->n));
     query.now = hs_clock().mono;
+    if (query.zone_memory->is_short) /* a follower asks at each change, so that has lasted */
+        query.zone_memory->returns_ms = query.now.ms + HS_ZONE_RETURN_MS;
     a.near = hs_select(&query);
     return a;
 }
@@ -235,9 +237,12 @@ static const char *put_services(const struct listing *l)
         struct answer a = select_for(l, &q, i, &scratch);
         if (q.wants_summary)
             put_summary(l->out, &q, &a);
-        for (uint32_t k = 0; !q.wants_summary && k < a.all.n; k++)
+        for (uint32_t k = 0; !q.wants_summary && k < a.all.n; k++) {
+            if (q.state == STATES && q.member == NULL)
+                hs_catalog_read_ahead(q.topo, a.all.v, a.all.n, k);
             if (is_shown(&q, &a, &a.all.v[k]))
                 put_instance(l->out, &q, &a, &a.all.v[k]);
+        }
     }
     return NULL;
 }

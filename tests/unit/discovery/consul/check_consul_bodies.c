@@ -3,7 +3,7 @@
 #include "consul_int.h"
 #include "written_fields.h"
 
-enum { NODES = 12, ROUNDS = 400, INSTANCES = 3 };
+enum { NODES = 12, ROUNDS = 400, INSTANCES = 3, KEY_SIZE = 128 };
 
 static const struct {
     enum endpoint endpoint;
@@ -72,7 +72,7 @@ static void change_randomly(struct hs_topo *t, uint32_t node, bool is_new)
     static const char *const lists[] = {"", "web 80 0\n", "db 1 0\nweb 80 2\n"};
     static const char *const names[] = {"", "a", "b", "c", "d", "e", "f", "g"};
     struct hs_topo_node *n = &t->nodes[node];
-    uint32_t what = is_new ? 0 : hs_prng_below(&prng, 8);
+    uint32_t what = is_new ? 0 : hs_prng_below(&prng, 9);
     if (what == 0) {
         *n = (struct hs_topo_node){.nodename = PICK(names), .zone = one_in(2) ? "z" : ""};
         for (size_t i = 0; i < HS_ID_LEN; i++)
@@ -98,6 +98,8 @@ static void change_randomly(struct hs_topo *t, uint32_t node, bool is_new)
         n->is_kept = n->is_doubted && one_in(4);
         n->is_drained = one_in(5);
     }
+    if (what == 8)
+        n->self_report = one_in(2) ? "2.0.0 5000" : "2.1.0 5000";
 }
 
 /* Frees t, which may be NULL. */
@@ -112,7 +114,7 @@ static struct hs_topo *next_topology(struct hs_topo *t)
         next->catalog = hs_catalog_clone(t->catalog);
     }
     next->version = next->serial = next->base_serial + 1;
-    next->has_list = true;
+    next->has_list = next->is_fleet = true;
     next->is_patch = !one_in(5);
     next->doubts_reach = one_in(10);
     next->nodes_n = t == NULL || one_in(20) ? NODES / 2 + hs_prng_below(&prng, NODES / 2) : old_n;
@@ -157,6 +159,13 @@ static struct body render_from_scratch(struct hs_topo *t, const struct query *q)
     return body;
 }
 
+static struct query query_at(int i, char key[KEY_SIZE])
+{
+    struct hs_fields f = fields_of(queries[i].key);
+    memcpy(key, f.p, (size_t)(f.end - f.p));
+    return (struct query){.endpoint = queries[i].endpoint, .key = {key, key + (f.end - f.p)}};
+}
+
 static bool follows_instances(const struct query *q)
 {
     return q->endpoint == CATALOG_SERVICES ||
@@ -165,10 +174,7 @@ static bool follows_instances(const struct query *q)
 
 START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
 {
-    char key[128];
-    struct hs_fields f = fields_of(queries[_i].key);
-    memcpy(key, f.p, (size_t)(f.end - f.p));
-    struct query q = {.endpoint = queries[_i].endpoint, .key = {key, key + (f.end - f.p)}};
+    struct query q = query_at(_i, (char[KEY_SIZE]){0});
     struct tag_memo memo = {0};
     struct body last = {0};
     struct edition before = {0};
@@ -202,6 +208,34 @@ START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
 }
 END_TEST
 
+/* Both catalogs are new, so only the releases differ. */
+START_TEST(an_upgrade_wakes_only_the_queries_that_show_a_release)
+{
+    struct query q = query_at(_i, (char[KEY_SIZE]){0});
+    struct edition editions[2];
+    bool shows_release = false;
+    hs_prng_seed(&prng, 1);
+    view.topo = NULL;
+    for (uint32_t round = 0; round < 20; round++)
+        view.topo = next_topology(view.topo);
+    for (size_t k = 0; k < 2; k++) {
+        struct hs_topo *t = view.topo;
+        for (uint32_t i = 0; i < t->nodes_n; i++)
+            t->nodes[i].self_report = k == 0 ? "3.0.0 5000" : "3.1.0 5000";
+        hs_catalog_destroy(t->catalog);
+        t->catalog = NULL;
+        ck_assert(hs_catalog_update(&t->catalog, NULL, t, true));
+        struct body body = render(t, &q, NULL);
+        editions[k] = edition_of(&q, &view, hs_catalog_namesakes(t), &body);
+        shows_release = strstr(body.text, "hearsay-release") != NULL;
+        hs_free(body.text);
+    }
+    ck_assert(shows_release || q.endpoint != CATALOG_NODES);
+    ck_assert_int_eq(editions[0].hash != editions[1].hash, shows_release);
+    hs_topo_destroy(view.topo);
+}
+END_TEST
+
 START_TEST(a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait)
 {
     enum { CREDIT_MS = 100, WORK_MS = 10, START_MS = 5000, END_MS = 65000 };
@@ -221,6 +255,8 @@ int main(void)
     TCase *t = tcase_create("bodies");
     tcase_set_timeout(t, 60);
     tcase_add_loop_test(t, a_reply_equals_one_from_scratch_and_its_hash_changes_with_it, 0,
+                        sizeof(queries) / sizeof(queries[0]));
+    tcase_add_loop_test(t, an_upgrade_wakes_only_the_queries_that_show_a_release, 0,
                         sizeof(queries) / sizeof(queries[0]));
     tcase_add_test(t, a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait);
     suite_add_tcase(s, t);
