@@ -46,11 +46,17 @@ static int check_deadline(const struct hs_remote *r)
     return hs_clock().mono.ms >= r->until_ms ? -ETIMEDOUT : 0;
 }
 
+static int slice_ms(const struct hs_remote *r)
+{
+    int64_t left_ms = hs_max(r->until_ms - hs_clock().mono.ms, 0);
+    return (int)hs_min(left_ms, r->stop != NULL ? SLICE_MS : INT32_MAX);
+}
+
 /* A socket that is ready counts however late it is, because this process may have stalled. */
 static int await(const struct hs_remote *r, short events)
 {
     struct pollfd p = {.fd = r->conn.fd, .events = events};
-    for (int wait_ms = 0; hs_retry_poll(&p, 1, wait_ms) <= 0; wait_ms = SLICE_MS) {
+    for (int wait_ms = 0; hs_retry_poll(&p, 1, wait_ms) <= 0; wait_ms = slice_ms(r)) {
         int err = check_deadline(r);
         if (err != 0)
             return hs_retry_poll(&p, 1, 0) > 0 ? 0 : err;

@@ -5,10 +5,12 @@ import json
 import os
 import pathlib
 import pty
+import re
 import signal
 import subprocess
 import tempfile
 import termios
+import time
 
 import lib
 from lib.consul_case import ConsulCase
@@ -16,6 +18,7 @@ from lib import ROOT
 from lib.discovery_case import PORT, api, ctl, ctl_command, host, hosts
 
 SERVES = ("--service", "web", 80, "none")
+CHANNEL = "__hearsay__:service:web"
 
 
 class Terminal(ConsulCase):
@@ -59,6 +62,31 @@ class Terminal(ConsulCase):
             self.resolves(seed, *range(2, i + 1))
         (self.home / "go").touch()
         self.becomes(self.runs, [[], hosts(2, 3), hosts(2, 3)])
+
+    def test_watch_sleeps_until_its_service_changes(self):
+        node = self.agent(1)
+        self.watch(node, "cat >> runs")
+        self.becomes(lambda: node.call("PUBSUB", "NUMSUB", CHANNEL)[1], 1)
+        began = time.monotonic()
+        for i in range(5):  # a change of tags has no event
+            node.api.register(Name="web", Port=80, Tags=[f"v{i}"])
+            self.wait(lambda i=i: f'"v{i}"' in self.log.read_text())
+        self.assertLess(time.monotonic() - began, 8, "without a message, each change takes 2 s")
+        node.call("CONFIG", "RESETSTAT")
+        began = time.monotonic()
+        for i in range(10):
+            node.api.register(Name="db", Port=80, Tags=[f"v{i}"])
+            time.sleep(0.1)
+        calls = re.findall(r"hearsay\|services:calls=(\d+)", node.call("INFO", "commandstats"))
+        self.assertLessEqual(sum(map(int, calls)), 2 + (time.monotonic() - began) / 2)
+
+    def test_watch_needs_no_right_to_subscribe(self):
+        node = self.agent(1)
+        self.assertEqual(node.call("ACL", "SETUSER", "w", "on", ">p", "+hearsay|services"), "OK")
+        self.watch(node, "cat >> runs", "--user", "w", "-a", "p")
+        self.wait(lambda: node.call("ACL", "LOG"))
+        node.api.register(Name="web", Port=80)
+        self.becomes(self.runs, [[], hosts(1)])
 
     def test_no_view_speaks_of_slots_and_forget_removes_a_failed_member(self):
         seed, other, lost = [self.member(i, *SERVES, "--tag", 'a=x" b="y') for i in (1, 2, 3)]

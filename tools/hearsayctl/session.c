@@ -18,6 +18,11 @@ static bool is_temporary(const struct hs_reply *reply)
            hs_reply_starts(reply, "ERR replies that other clients have not read");
 }
 
+const struct entry_point *session_entry(const struct session *w)
+{
+    return &w->options->entries[(w->connects_n - 1) % w->options->entries_n];
+}
+
 bool session_call(struct session *w, const char *const *words, size_t words_n,
                   struct hs_reply *reply)
 {

@@ -20,4 +20,7 @@ struct session {
 bool session_call(struct session *w, const char *const *words, size_t words_n,
                   struct hs_reply *reply);
 
+/* The address of the last connection. */
+const struct entry_point *session_entry(const struct session *w);
+
 #endif

@@ -126,6 +126,7 @@ struct reactor {
     struct channels channels;
     struct log_waits order;
     uint64_t slots_seen;               /* the topology by which shard channels were last judged */
+    bool has_new_snapshot;             /* the channels of services have not seen it */
     atomic_bool kills;                 /* some of its sessions are to be closed */
     atomic_bool judges;                /* rights have changed: some may not stay */
     struct commands_request *deferred; /* the calls that plug-ins answer, newest first */
@@ -468,6 +469,9 @@ void commands_close_subscribers(struct reactor *r);
 /* ---- moved_shards.c ---- */
 void commands_changed(void *ctx, uint32_t reactor);
 void commands_moved_shards_end(struct reactor *r, uint32_t reached);
+
+/* ---- service_channels.c ---- */
+void commands_service_changes_deliver(struct reactor *r);
 
 /* ---- events.c ---- */
 void commands_events_off(struct session *s);

@@ -4,6 +4,8 @@
  * set. A topic lives as long as somebody listens to it. */
 #include "channels.h"
 
+#include "hearsay/catalog.h"
+
 #include <string.h>
 
 enum { BUCKETS_FIRST = 16 };
@@ -108,6 +110,12 @@ struct topic *channels_find(const struct channels *c, enum topic_kind kind, cons
     return NULL;
 }
 
+bool channels_is_of_service(const struct topic *t)
+{
+    size_t n = strlen(HS_SERVICE_CHANNEL);
+    return t->n > n && memcmp(t->name, HS_SERVICE_CHANNEL, n) == 0;
+}
+
 static struct topic *topic_add(struct channels *c, enum topic_kind kind, const char *name, size_t n)
 {
     struct topics *all = &c->kinds[kind];
@@ -125,9 +133,10 @@ static struct topic *topic_add(struct channels *c, enum topic_kind kind, const c
     if (kind == TOPIC_PATTERN)
         return t;
     c->filter[hs_channel_class(hs_channel_hash(name, n))]++;
-    t->prev = all->last;
-    *(all->last != NULL ? &all->last->next : &all->first) = t;
-    all->last = t;
+    t->prev = channels_is_of_service(t) ? NULL : all->last;
+    t->next = t->prev == NULL ? all->first : NULL;
+    *(t->prev != NULL ? &t->prev->next : &all->first) = t;
+    *(t->next != NULL ? &t->next->prev : &all->last) = t;
     return t;
 }
 

@@ -28,10 +28,11 @@ struct table {
 
 struct topic {
     struct entry entry;
-    struct topic *prev, *next;         /* of its kind, oldest first; a pattern's are the index's */
+    struct topic *prev, *next;         /* of its kind; a pattern's are the index's */
     struct subscription *first, *last; /* of this reactor; none in the directory */
     union {
         uint64_t rank;     /* of a pattern: lower for an older pattern */
+        uint64_t digest;   /* of a service's channel: at the last message, or else 0 */
         uint32_t moved_at; /* the position in the delivery log, if has_moved */
     };
     uint32_t n;
@@ -45,7 +46,7 @@ struct topic {
 
 struct topics {
     struct table by_name;
-    struct topic *first, *last; /* NULL for patterns */
+    struct topic *first, *last; /* the channels of services, then oldest first; NULL for patterns */
 };
 
 struct subscription {
@@ -90,6 +91,8 @@ static inline bool channels_are_amid(const struct channels *c)
 {
     return c->fanout.is_running;
 }
+
+bool channels_is_of_service(const struct topic *t);
 
 void channels_init(struct channels *c, uint64_t seed);
 /* Nobody listens any more: only the tables are left. */

@@ -64,6 +64,7 @@ void commands_changed(void *ctx, uint32_t reactor)
     struct hs_commands *a = ctx;
     struct reactor *r = &a->reactors[reactor];
     const struct hs_published *view = hs_snapshot_begin(a->conf.snapshot, reactor);
+    r->has_new_snapshot = true;
     if (view != NULL && view->topo->version != r->slots_seen) {
         r->slots_seen = view->topo->version;
         mark_moved(r, view->topo);

@@ -35,6 +35,7 @@ enum hs_settlement commands_settle(void *ctx, uint32_t reactor)
     HS_ASSERT(!channels_are_amid(&r->channels));
     commands_departed_turn(a, reactor);
     commands_moved_shards_end(r, reached);
+    commands_service_changes_deliver(r);
     if (!commands_events_deliver(r, reached) || r->departed != NULL)
         return HS_SETTLE_AGAIN;
     if (first_due(o, reached) != NULL) {
