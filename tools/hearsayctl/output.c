@@ -31,6 +31,9 @@ static bool is_terminal(int fd)
 void output_init(bool json)
 {
     const char *no_colour = getenv("NO_COLOR");
+    static char buffer[1 << 16]; /* what a pipe holds */
+    if (!isatty(STDOUT_FILENO))
+        setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
     is_json = json;
     has_colour = is_terminal(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0');
     progress_init(is_terminal(STDERR_FILENO));
@@ -74,12 +77,13 @@ void say_as_is(enum colour colour, const char *text)
     static const char *const codes[] = {
         [BOLD] = "1", [GREEN] = "32", [YELLOW] = "33", [RED] = "31"};
     progress_clear();
-    if (!fits_screen(strlen(text)))
+    size_t n = strlen(text);
+    if (!fits_screen(n))
         return;
     if (has_colour && colour != PLAIN)
         printf("\033[%sm%s\033[0m", codes[colour], text);
     else
-        fputs(text, stdout);
+        fwrite_unlocked(text, 1, n, stdout);
 }
 
 void say(enum colour colour, const char *fmt, ...)

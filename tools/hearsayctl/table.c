@@ -35,8 +35,13 @@ static void add_cell(struct table *t, enum colour colour, size_t off)
     if (t->cells == NULL || t->texts.failed)
         die(EXIT_CANNOT_ASK, "out of memory");
     struct cell cell = {.off = off, .colour = colour};
-    hs_make_printable(t->texts.p + off);
-    for (const char *p = t->texts.p + off; *p != '\0'; p++)
+    char *text = t->texts.p + off;
+    while (text[cell.width] >= ' ' && text[cell.width] <= '~')
+        cell.width++;
+    char *p = text + cell.width;
+    if (*p != '\0')
+        hs_make_printable(p);
+    for (; *p != '\0'; p++)
         cell.width += (*p & 0xc0) != 0x80; /* no continuation byte of UTF-8 */
     t->cells[t->cells_n++] = cell;
 }
