@@ -15,7 +15,7 @@ import threading
 
 import lib
 from lib.consul_case import ConsulCase
-from lib.discovery_case import instances
+from lib.discovery_case import ctl, instances
 from lib.fleet_case import FleetCase, events, join, members, my_id
 
 OLD = (os.environ["HS_OTHER_HEARSAYD"],)
@@ -187,6 +187,16 @@ class Services(ConsulCase):
                   or "+left" in events(self.old))
         self.assertNotIn("+left", events(self.old))
         self.assertEqual(instances(self.old), {"web:80": "passing"})
+
+    def test_hearsayctl_reads_an_old_member_and_names_its_release(self):
+        """The repeated call of server_try_part()."""
+        self.assertIn("Nodes:    2", ctl(self.old, "status").stdout)
+        self.assertIn("Name:            m1", ctl(self.old, "why", "m1").stdout)
+        self.assertIn("has no cluster-key-file", ctl(self.old, "keys").stderr)
+        for words in "drain disk", "members --release 1", "services --member m1":
+            done = ctl(self.old, *words.split())
+            self.assertEqual(done.returncode, 2, words)
+            self.assertRegex(done.stderr, r"runs hearsay 1\.10\.0.*, which lacks")
 
     def test_a_members_check_withdraws_its_instances(self):
         """The copy of the member's checks in each instance."""

@@ -130,18 +130,36 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
         reject(s);
 }
 
-void cluster_fetch(struct cluster *c, struct server *s)
+static void fetch(struct cluster *c, struct server *s, const char *const *words, size_t words_n)
 {
-    struct hs_reply reply = server_try(s, WORDS("HEARSAY", "STATUS"));
+    struct hs_reply reply = server_try_part(s, words, words_n);
     if (reply_is_unknown_command(&reply)) {
         stock_fetch(c, s);
     } else {
         server_require_success(s, &reply);
         cluster_parse(c, s, reply);
+        c->omitted_n = c->is_fleet && c->known > c->nodes_n ? (uint32_t)c->known - c->nodes_n : 0;
     }
     /* A node that has met no other does not know its own IP address. */
     if (!c->monitors && c->nodes_n > 0 && c->nodes[0].ip[0] == '\0')
         snprintf(c->nodes[0].address, ADDRESS_LEN, "%s", s->address);
+}
+
+void cluster_fetch(struct cluster *c, struct server *s)
+{
+    fetch(c, s, WORDS("HEARSAY", "STATUS"));
+}
+
+void cluster_fetch_part(struct cluster *c, struct server *s, uint32_t count,
+                        const char *const *names, size_t names_n)
+{
+    char number[16];
+    const char *words[4 + PART_NAMES_MAX] = {"HEARSAY", "STATUS", "BRIEF", number};
+    HS_ASSERT(names_n <= PART_NAMES_MAX);
+    snprintf(number, sizeof(number), "%u", count);
+    for (size_t i = 0; i < names_n; i++)
+        words[4 + i] = names[i];
+    fetch(c, s, words, 4 + names_n);
 }
 
 void cluster_free(struct cluster *c)

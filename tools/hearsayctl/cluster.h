@@ -66,12 +66,18 @@ struct cluster {
     struct report report;
     struct node *nodes; /* the node that answered comes first, unless it monitors */
     uint32_t nodes_n;
+    uint32_t omitted_n; /* by cluster_fetch_part(): healthy masters without slots and replicas */
 };
 
 /* cluster.c. From the reply to HEARSAY STATUS. */
 void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply reply);
 /* Falls back to the standard commands if the server has no HEARSAY STATUS. */
 void cluster_fetch(struct cluster *c, struct server *s);
+/* Of a fleet, gets at least the nodes that are not omitted_n's kind, the first `count` of the
+ * others by address, and those with one of the names as their name, IP address or start of ID. */
+enum { PART_NAMES_MAX = 16 };
+void cluster_fetch_part(struct cluster *c, struct server *s, uint32_t count,
+                        const char *const *names, size_t names_n);
 void cluster_free(struct cluster *c);
 
 /* node.c */

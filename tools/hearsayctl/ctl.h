@@ -99,12 +99,15 @@ void server_require_access(const struct server *s, const struct hs_reply *reply)
 void server_close(struct server *s);
 /* Returns error replies too, except those that deny access. */
 struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n);
+/* For a list: the words after the second select a part of it. A node that refuses them is asked
+ * for the whole list, which has the same form. */
+struct hs_reply server_try_part(struct server *s, const char *const *words, size_t words_n);
 /* An error reply ends the program with EXIT_REFUSED. */
 struct hs_reply server_call(struct server *s, const char *const *words, size_t words_n);
 #define WORDS(...) \
     (const char *const[]){__VA_ARGS__}, sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *)
-/* Ends the program if the reply is an error. */
-void server_require_success(const struct server *s, const struct hs_reply *reply);
+/* Ends the program if the reply is an error, and names the node's release if that differs. */
+void server_require_success(struct server *s, const struct hs_reply *reply);
 bool reply_is_unknown_command(const struct hs_reply *reply);
 /* The value of a key in a RESP2 map; nil if the key is absent. */
 struct hs_reply reply_field(struct hs_reply map, const char *key);

@@ -84,17 +84,19 @@ static bool next_member(const struct survey *s, struct hs_reply *members, struct
 static void count_keys(struct survey *s)
 {
     s->keys = allocate((size_t)s->members.number * HS_KEYS_MAX, sizeof(*s->keys));
-    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);
-         s->members_n++) {
+    s->keys_n = s->members_n = 0;
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);) {
         struct hs_reply ids = reply_field(member, "keys"), id;
+        uint32_t n = 1 + (uint32_t)reply_field(member, "same-keys").number;
+        s->members_n += n;
         for (uint32_t i = 0; i < HS_KEYS_MAX && hs_reply_shift(&ids, &id); i++) {
             struct key *key = s->keys;
             while (key < s->keys + s->keys_n && !hs_reply_equals(&id, key->id))
                 key++;
             s->keys_n += key == s->keys + s->keys_n;
             reply_copy(&id, key->id, sizeof(key->id));
-            key->held_n++;
-            key->first_n += i == 0;
+            key->held_n += n;
+            key->first_n += i == 0 ? n : 0;
         }
     }
 }
@@ -315,6 +317,30 @@ static void print_table(const struct survey *s)
         print_expected(s);
 }
 
+/* With `is_brief`, the asked node stands for all members that have its keys. */
+static void fetch(struct survey *s, struct server *server, bool is_brief)
+{
+    const char *const words[] = {"HEARSAY", "MEMBERS", "OTHERKEYS"};
+    s->members = server_try_part(server, words, is_brief ? 3 : 2);
+    server_require_success(server, &s->members);
+    if (s->members.type != HS_REPLY_ARRAY || s->members.number > UINT16_MAX)
+        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server->address);
+    standing_update(&s->standing, s->members);
+    if (s->except != NULL)
+        check_exception(s);
+    free(s->keys);
+    count_keys(s);
+}
+
+/* Whether the output may have to name the members that the asked node stands for. */
+static bool needs_all_members(const struct survey *s)
+{
+    struct hs_reply rest = s->members, own;
+    return hs_reply_shift(&rest, &own) && reply_field(own, "same-keys").number > 0 &&
+           (reply_field(own, "keys").number != s->keys_n ||
+            (s->expected_n > 0 && !has_expected_keys(s, own)));
+}
+
 enum exit_status run_keys(const struct options *o)
 {
     struct server server;
@@ -323,13 +349,9 @@ enum exit_status run_keys(const struct options *o)
         read_expected(&s, o->expect);
     server_open(&server, o, NULL, 0);
     s.standing = standing_ask(&server);
-    s.members = server_call(&server, WORDS("HEARSAY", "MEMBERS"));
-    if (s.members.type != HS_REPLY_ARRAY || s.members.number > UINT16_MAX)
-        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server.address);
-    standing_update(&s.standing, s.members);
-    if (s.except != NULL)
-        check_exception(&s);
-    count_keys(&s);
+    fetch(&s, &server, s.except == NULL);
+    if (needs_all_members(&s))
+        fetch(&s, &server, false);
     if (s.keys_n == 0)
         die(EXIT_REFUSED, "%s has no cluster-key-file, or has left its fleet", server.address);
     bool agree = standing_is_sound(&s.standing) && s.keys[0].first_n == s.members_n;

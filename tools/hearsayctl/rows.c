@@ -63,7 +63,9 @@ static void group_shards(struct row *rows, const struct cluster *c)
 
 void rows_arrange(struct rows *r, const struct cluster *c)
 {
-    *r = (struct rows){.v = allocate(c->nodes_n, sizeof(*r->v))};
+    *r = (struct rows){.v = allocate(c->nodes_n, sizeof(*r->v)),
+                       .spares = c->omitted_n,
+                       .states[NODE_OK] = c->omitted_n};
     for (uint32_t i = 0; i < c->nodes_n; i++) {
         const struct node *n = r->v[i].node = &c->nodes[i];
         r->states[n->state]++;

@@ -1,11 +1,15 @@
 /* server.c - a connection to one node, with errors that say what to do next. */
 #include "ctl.h"
 
+#include "hearsay/server_text.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+
+enum { ERROR_LEN = 1024, RELEASE_LEN = 64 };
 
 static void require_reply(const struct server *s, int err)
 {
@@ -148,28 +152,63 @@ struct hs_reply server_try(struct server *s, const char *const *words, size_t wo
     return reply;
 }
 
+struct hs_reply server_try_part(struct server *s, const char *const *words, size_t words_n)
+{
+    struct hs_reply reply = server_try(s, words, words_n);
+    return reply.type == HS_REPLY_ERROR && words_n > 2 ? server_try(s, words, 2) : reply;
+}
+
 bool reply_is_unknown_command(const struct hs_reply *reply)
 {
     return reply->type == HS_REPLY_ERROR && (hs_reply_starts(reply, "ERR unknown command") ||
                                              hs_reply_starts(reply, "ERR unknown subcommand"));
 }
 
-void server_require_success(const struct server *s, const struct hs_reply *reply)
+/* hearsayctl sends only valid syntax, so the node lacks what such an error is about. */
+static bool is_about_syntax(const char *error)
 {
-    if (hs_reply_starts(reply, "ERR unknown subcommand") && reply->type == HS_REPLY_ERROR)
+    return strstr(error, "unknown subcommand") != NULL || strstr(error, "syntax error") != NULL ||
+           strstr(error, "wrong number of arguments") != NULL;
+}
+
+/* Leaves "" unless the node is a hearsayd that tells this user its release. */
+static void ask_release(struct server *s, char release[RELEASE_LEN])
+{
+    struct hs_reply info;
+    struct hs_arg found = {.p = ""};
+    if (HS_REMOTE_CALL(&s->remote, &info, "INFO", "server") == 0 && info.type == HS_REPLY_BULK)
+        found = hs_info_find((struct hs_arg){.p = info.text, .n = info.n}, "hearsay_build");
+    snprintf(release, RELEASE_LEN, "%.*s", (int)found.n, found.n > 0 ? found.p : "");
+}
+
+void server_require_success(struct server *s, const struct hs_reply *reply)
+{
+    char error[ERROR_LEN], release[RELEASE_LEN];
+    if (reply->type != HS_REPLY_ERROR)
+        return;
+    if (hs_reply_starts(reply, "ERR unknown command"))
+        die(EXIT_CANNOT_ASK,
+            "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd node.",
+            s->address);
+    reply_copy(reply, error, sizeof(error));
+    const char *why = error + (hs_reply_starts(reply, "ERR ") ? strlen("ERR ") : 0);
+    bool lacks_command = reply_is_unknown_command(reply);
+    ask_release(s, release);
+    bool differs = release[0] != '\0' && strcmp(release, hs_build_version) != 0;
+    if (differs && is_about_syntax(why))
+        die(EXIT_CANNOT_ASK,
+            "%s runs hearsay %s, which lacks this command or one of its arguments, so nothing was "
+            "done. This hearsayctl is %s. Leave out the newer argument, or upgrade that node.",
+            s->address, release, hs_build_version);
+    if (lacks_command)
         die(EXIT_CANNOT_ASK,
             "the hearsayd at %s lacks this command: it is too old, or was built without that "
             "plug-in",
             s->address);
-    if (reply_is_unknown_command(reply))
-        die(EXIT_CANNOT_ASK,
-            "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd node.",
-            s->address);
-    if (reply->type == HS_REPLY_ERROR) {
-        size_t skip = hs_reply_starts(reply, "ERR ") ? 4 : 0;
-        die(EXIT_REFUSED, "%s refused: %.*s", s->address, (int)(reply->n - skip),
-            reply->text + skip);
-    }
+    if (differs)
+        die(EXIT_REFUSED, "%s refused: %s (that node runs hearsay %s, and this hearsayctl is %s)",
+            s->address, why, release, hs_build_version);
+    die(EXIT_REFUSED, "%s refused: %s", s->address, why);
 }
 
 struct hs_reply server_call(struct server *s, const char *const *words, size_t words_n)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 enum { ROWS_SHOWN = 16, PROBLEMS_SHOWN = 6 };
+enum { ROWS_MAX = ROWS_SHOWN + 2 }; /* a table of this length is not cut */
 
 static const enum colour verdict_colours[] = {GREEN, YELLOW, RED, RED};
 static const enum colour state_colours[NODE_STATES] = {GREEN,  RED, YELLOW, PLAIN,
@@ -32,7 +33,7 @@ static bool has_slots(const struct cluster *c)
 
 static void print_counts(const struct cluster *c, const struct rows *h)
 {
-    say(PLAIN, "Nodes:    %u", c->nodes_n);
+    say(PLAIN, "Nodes:    %u", c->nodes_n + c->omitted_n);
     if (has_slots(c)) {
         say(PLAIN, " (%u master%s, %u replica%s", h->masters, plural(h->masters), h->replicas,
             plural(h->replicas));
@@ -186,7 +187,8 @@ static void add_row(struct table *t, const struct cluster *c, const struct row *
 static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
 {
     struct table t;
-    uint32_t shown = all || c->nodes_n <= ROWS_SHOWN + 2 ? c->nodes_n : ROWS_SHOWN, unwell = 0;
+    uint32_t total = c->nodes_n + c->omitted_n, unwell = 0;
+    uint32_t shown = (uint32_t)hs_min(c->nodes_n, all || total <= ROWS_MAX ? total : ROWS_SHOWN);
     table_init(&t, WORDS("NODE", "NAME", "ADDRESS", "ROLE", "STATE", "SLOTS", "REPLICA OF",
                          "REPLICATION", "LAG", "ZONE", "HOSTNAME", "NOTE"));
     for (uint32_t i = 0; i < shown; i++)
@@ -195,9 +197,9 @@ static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
     table_print(&t);
     for (uint32_t i = shown; i < c->nodes_n; i++)
         unwell += h->v[i].node->state != NODE_OK && h->v[i].node->state != NODE_LEFT;
-    if (shown < c->nodes_n)
+    if (shown < total)
         say_line(PLAIN, "... and %u more nodes, %u with problems. Use --all to list them.",
-                 c->nodes_n - shown, unwell);
+                 total - shown, unwell);
 }
 
 static const char *or_null(const char *text)
@@ -296,7 +298,10 @@ enum exit_status run_status(const struct options *o)
     struct cluster c;
     struct rows h;
     server_open(&s, o, NULL, 0);
-    cluster_fetch(&c, &s);
+    if (o->all || output_is_json())
+        cluster_fetch(&c, &s);
+    else
+        cluster_fetch_part(&c, &s, ROWS_MAX, NULL, 0);
     server_close(&s);
     if (!c.report.is_present)
         cluster_assess(&c);

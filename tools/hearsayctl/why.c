@@ -130,7 +130,7 @@ static void print_test(struct hs_reply why, bool ok)
 static void print_why(struct hs_reply why, const struct report *r, const struct cluster *c,
                       const struct node *n, bool ok)
 {
-    struct hs_reply link = reply_field(why, "link"), accusers = reply_field(why, "accusers");
+    struct hs_reply link = reply_field(why, "link");
     struct hs_reply id = reply_field(why, "node"), address = reply_field(why, "address");
     struct hs_reply role = reply_field(why, "role"), state = reply_field(why, "state");
     struct hs_reply reason = reply_field(why, "why"), rtt = reply_field(link, "rtt-ms");
@@ -185,8 +185,42 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     else if (reports > 0)
         say_line(PLAIN, "Reports:         %" PRId64 " of %" PRId64 " masters (quorum %" PRId64 ")",
                  reports, reply_field(why, "voters").number, quorum);
-    if (!has_left && accusers.type == HS_REPLY_ARRAY && accusers.number > 0)
-        print_accusers(accusers, c);
+}
+
+/* A host that is not a listed IP address may be a host name, or resolve to any member's address. */
+static void fetch_candidates(struct cluster *c, struct server *s, const char *name)
+{
+    struct hs_endpoint e;
+    bool has_host = strpbrk(name, ": ") != NULL && hs_endpoint_parse(name, 0, &e) == NULL;
+    cluster_fetch_part(c, s, 0, (const char *const[]){name, e.host}, has_host ? 2 : 1);
+    for (uint32_t i = 0; has_host && i < c->nodes_n; i++)
+        has_host = strcmp(c->nodes[i].ip, e.host) != 0;
+    if (has_host && c->omitted_n > 0) {
+        cluster_free(c);
+        cluster_fetch(c, s);
+    }
+}
+
+/* The next call overwrites a reply, so the accusers are copied first. */
+static void list_accusers(struct hs_reply accusers, struct server *s, struct cluster *c)
+{
+    char ids[ACCUSERS_SHOWN][HS_ID_LEN + 1];
+    const char *names[ACCUSERS_SHOWN];
+    char *copy = memcpy(allocate(accusers.n, 1), accusers.text, accusers.n);
+    size_t n = 0;
+    accusers.text = copy;
+    for (struct hs_reply rest = accusers, one; n < ACCUSERS_SHOWN && hs_reply_shift(&rest, &one);
+         n++) {
+        struct hs_reply id = reply_field(one, "node");
+        reply_copy(&id, ids[n], sizeof(ids[n]));
+        names[n] = ids[n];
+    }
+    if (c->omitted_n > 0) {
+        cluster_free(c);
+        cluster_fetch_part(c, s, 0, names, n);
+    }
+    print_accusers(accusers, c);
+    free(copy);
 }
 
 /* Waits for the connection test. */
@@ -204,18 +238,18 @@ enum exit_status run_why(const struct options *o)
 {
     struct server s;
     struct cluster c;
+    char name[ADDRESS_LEN];
     server_open(&s, o, NULL, 0);
-    cluster_fetch(&c, &s);
+    hs_redact(o->node, name, sizeof(name));
+    fetch_candidates(&c, &s, name);
     /* A guard's own peers are not in the monitored cluster, but the server can look them up. */
     const struct node *n = node_find(c.nodes, c.nodes_n, o->node);
     const struct peer *peer = n == NULL ? peer_find(&c.report, o->node, false) : NULL;
-    char name[ADDRESS_LEN];
-    hs_redact(n != NULL ? n->id : peer != NULL ? peer->id : o->node, name, sizeof(name));
-    struct hs_reply why = ask(&s, name);
+    struct hs_reply why = ask(&s, n != NULL ? n->id : peer != NULL ? peer->id : name);
     if (why.type == HS_REPLY_ERROR && hs_reply_starts(&why, "ERR Unknown node"))
         node_reject(o->node);
     server_require_success(&s, &why);
-    struct hs_reply state = reply_field(why, "state");
+    struct hs_reply state = reply_field(why, "state"), accusers = reply_field(why, "accusers");
     struct report r = {0};
     report_parse_problems(&r, reply_field(why, "problems"));
     bool ok = hs_reply_equals(&state, "ok") &&
@@ -224,6 +258,9 @@ enum exit_status run_why(const struct options *o)
         json_why(why, &r, ok);
     else
         print_why(why, &r, &c, n, ok);
+    if (!output_is_json() && !hs_reply_equals(&state, "left") && accusers.type == HS_REPLY_ARRAY &&
+        accusers.number > 0)
+        list_accusers(accusers, &s, &c);
     report_free(&r);
     cluster_free(&c);
     server_close(&s);

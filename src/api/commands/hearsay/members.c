@@ -16,6 +16,7 @@ struct filters {
     size_t tags_n;
     enum hs_member_state state; /* HS_MEMBER_STATES for any */
     bool is_unstable, is_drained;
+    const struct hs_topo_node *own; /* with OTHERKEYS, it stands for all members with its keys */
     char release[HS_RELEASE_SIZE], problem[HS_PROBLEM_CODE_SIZE]; /* "" for any */
 };
 
@@ -36,12 +37,16 @@ static const char *read_filters(const struct listing *l, struct filters *f)
     f->state = HS_MEMBER_STATES;
     f->is_unstable = f->is_drained = false;
     f->release[0] = f->problem[0] = '\0';
+    f->own = NULL;
     for (const struct hs_arg *a = l->argv + 2, *end = l->argv + l->argc; a < end;) {
         if (commands_arg_is(a, "tag") && end - a >= 3) {
             if (f->tags_n == FILTERS_MAX)
                 return "at most 128 TAG filters are allowed";
             f->tags[f->tags_n++] = (struct hs_tag){a[1].p, a[2].p, a[1].n, a[2].n};
             a += 3;
+        } else if (commands_arg_is(a, "otherkeys")) {
+            f->own = &l->view->topo->nodes[0];
+            a++;
         } else if (commands_arg_is(a, "release") && end - a >= 2) {
             commands_arg_text(&a[1], f->release, sizeof(f->release));
             a += 2;
@@ -61,7 +66,7 @@ static const char *read_filters(const struct listing *l, struct filters *f)
             a += 2;
         } else {
             return "syntax error: use HEARSAY MEMBERS [TAG key value]... [STATE state] [RELEASE "
-                   "release] [PROBLEM code]";
+                   "release] [PROBLEM code] [OTHERKEYS]";
         }
     }
     return NULL;
@@ -80,8 +85,18 @@ static bool has_release(const struct hs_topo_node *n, const char *wanted)
     return strncmp(r.release, wanted, len) == 0 && strchr(" +", r.release[len]) != NULL;
 }
 
+/* The keys of a member that has left prove nothing, because it reads them again at its start. */
+static bool has_own_keys(const struct hs_topo_node *n, const struct hs_topo_node *own)
+{
+    return own != NULL && n != own && !n->has_left && !own->has_left &&
+           (n->flags & HS_NODE_HANDSHAKE) == 0 &&
+           memcmp(&n->keys, &own->keys, sizeof(n->keys)) == 0;
+}
+
 static bool matches(const struct hs_topo_node *n, const struct filters *f)
 {
+    if (has_own_keys(n, f->own))
+        return false;
     if ((n->flags & HS_NODE_HANDSHAKE) != 0 || (f->is_unstable && !is_unstable(n)) ||
         (f->state != HS_MEMBER_STATES && f->state != hs_topo_member_state(n)))
         return false;
@@ -130,8 +145,16 @@ static void put_self_report(struct hs_resp_sink *out, const struct hs_topo *t, u
         report_text(out, "drained", hs_catalog_drain_reason(t, ix));
 }
 
+static uint32_t count_same_keys(const struct hs_topo *t, const struct hs_topo_node *own)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; own != NULL && i < t->nodes_n; i++)
+        n += has_own_keys(&t->nodes[i], own);
+    return n;
+}
+
 static void put_member(struct hs_resp_sink *out, const struct hs_topo *t, uint32_t ix,
-                       bool has_keys)
+                       bool has_keys, uint32_t same_keys_n)
 {
     const struct hs_topo_node *n = &t->nodes[ix];
     bool has_list = t->has_list;
@@ -139,7 +162,8 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo *t, uint32
     bool has_zone = n->zone != NULL && n->zone[0] != '\0';
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
     hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list + (size_t)is_unstable(n) +
-                         (size_t)n->is_restarting + (size_t)has_zone + self_report_pairs(t, n));
+                         (size_t)n->is_restarting + (size_t)has_zone + self_report_pairs(t, n) +
+                         (same_keys_n > 0));
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     report_text(out, "name", n->nodename);
@@ -151,6 +175,8 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo *t, uint32
     report_tags(out, n);
     if (has_keys)
         put_keys(out, &n->keys);
+    if (same_keys_n > 0)
+        report_number(out, "same-keys", same_keys_n);
     if (has_zone)
         report_text(out, "zone", n->zone);
     if (t->is_fleet)
@@ -181,7 +207,8 @@ static const char *put_members(const struct listing *l)
     hs_resp_array(l->out, count(t, &f));
     for (uint32_t i = 0; i < t->nodes_n; i++)
         if (matches(&t->nodes[i], &f))
-            put_member(l->out, t, i, hs_conf_has_key(&l->view->conf));
+            put_member(l->out, t, i, hs_conf_has_key(&l->view->conf),
+                       i == 0 ? count_same_keys(t, f.own) : 0);
     return NULL;
 }
 

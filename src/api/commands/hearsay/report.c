@@ -1,12 +1,21 @@
 /* report.c - a health report as RESP. */
 #include "report.h"
 
-struct hs_status_report *report_begin(struct session *s, const struct hs_published *own)
+static struct hs_status_report *or_error(struct session *s, struct hs_status_report *h)
 {
-    struct hs_status_report *h = hs_status_begin(s->admin->conf.status, own, s->info.reactor);
     if (h == NULL)
         commands_error(s, "ERR out of memory");
     return h;
+}
+
+struct hs_status_report *report_begin(struct session *s, const struct hs_published *own)
+{
+    return or_error(s, hs_status_begin(s->admin->conf.status, own, s->info.reactor));
+}
+
+struct hs_status_report *report_begin_own(struct session *s, const struct hs_published *own)
+{
+    return or_error(s, hs_status_begin_own(s->admin->conf.status, own, s->info.reactor));
 }
 
 void report_problems(struct hs_resp_sink *out, const struct hs_health_report *r,

@@ -1,7 +1,8 @@
 /* status.c - HEARSAY STATUS: everything that hearsayctl needs, from one consistent snapshot.
  *
  * With `monitor` the reply describes the monitored cluster. STATUS MYSELF always describes the
- * node's own cluster and lists only the node itself, so that asking every member stays linear. */
+ * node's own cluster and lists only the node itself, so that asking every member stays linear.
+ * STATUS BRIEF leaves out most members of a fleet (status_nodes.c). */
 #include "report.h"
 
 #include <inttypes.h>
@@ -13,6 +14,7 @@ struct report {
     const struct hs_status_report *health;
     struct hs_owned_ranges ranges;
     bool only_myself;
+    bool *is_listed; /* for each node; NULL for all nodes */
 };
 
 static void put_slots(struct hs_resp_sink *out, const struct hs_owned_ranges *r, uint32_t node)
@@ -57,18 +59,28 @@ static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t 
     hs_resp_int(out, n->is_restarting);
 }
 
+static bool lists(const struct report *r, uint32_t ix)
+{
+    if (r->only_myself)
+        return ix == 0;
+    return (r->is_listed == NULL || r->is_listed[ix]) &&
+           (r->topo->nodes[ix].flags & HS_NODE_HANDSHAKE) == 0;
+}
+
 static void put_nodes(struct hs_resp_sink *out, const struct report *r)
 {
     const struct hs_topo *t = r->topo;
-    uint32_t known = 0;
-    for (uint32_t i = 0; i < t->nodes_n; i++)
+    uint32_t known = 0, listed_n = 0;
+    for (uint32_t i = 0; i < t->nodes_n; i++) {
         known += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
+        listed_n += lists(r, i);
+    }
     report_number(out, "known", known);
     report_number(out, "handshakes", t->nodes_n - known);
     hs_resp_bulk_str(out, "nodes");
-    hs_resp_array(out, r->only_myself ? 1 : known);
-    for (uint32_t i = 0; i < (r->only_myself ? 1 : t->nodes_n); i++)
-        if ((t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0)
+    hs_resp_array(out, listed_n);
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        if (lists(r, i))
             put_node(out, r, i);
 }
 
@@ -155,18 +167,28 @@ static const char *put_reply(const struct listing *l)
     struct report r = {.topo = only_myself ? l->view->topo : h->facts.topo,
                        .health = h,
                        .only_myself = only_myself};
-    bool has_memory = hs_owned_ranges_init(&r.ranges, r.topo);
+    struct status_brief brief;
+    bool is_brief = r.topo->is_fleet && status_brief_read(l, &brief);
+    if (is_brief && (r.is_listed = hs_alloc(r.topo->nodes_n * sizeof(bool))) != NULL)
+        status_brief_choose(&brief, r.topo, r.is_listed);
+    bool has_memory = (!is_brief || r.is_listed != NULL) && hs_owned_ranges_init(&r.ranges, r.topo);
     if (has_memory) {
         put_status(l, &r);
         hs_owned_ranges_fini(&r.ranges);
     }
+    hs_free(r.is_listed);
     hs_status_end(h);
     return has_memory ? NULL : HS_RENDER_NO_MEMORY;
 }
 
 void commands_hearsay_status(struct call *c)
 {
-    if (c->argc == 2)
+    struct listing l = commands_listing_of(c);
+    struct status_brief brief;
+    bool is_brief = status_brief_read(&l, &brief);
+    if (is_brief && c->view->topo->is_fleet && c->a->conf.monitored == NULL)
+        commands_list(c, status_brief_size(&brief, c->view->topo), put_reply);
+    else if (is_brief || c->argc == 2)
         commands_list(c, hs_status_cluster_size(c->a->conf.status, c->view, c->s->info.reactor),
                       put_reply);
     else if (c->argc == 3 && commands_arg_is(&c->argv[2], "myself"))

@@ -280,7 +280,7 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
     const struct hs_published *view = hs_snapshot_begin(snapshot, s->info.reactor);
     const struct hs_topo *t = view->topo;
     uint16_t ix = hs_topo_find(t, &r->base.cmd.id);
-    struct hs_status_report *h = ix != HS_TOPO_NONE ? report_begin(s, view) : NULL;
+    struct hs_status_report *h = ix != HS_TOPO_NONE ? report_begin_own(s, view) : NULL;
     if (ix == HS_TOPO_NONE) {
         commands_error(s, "ERR Unknown node %s", r->text);
     } else if (h != NULL) {

@@ -20,9 +20,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         ": each peer's round-trip times and last traffic in each direction",
         commands_hearsay_links),
     CMD("members", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[TAG <key> <value>]... [STATE <state>] [RELEASE <release>] [PROBLEM <code>]: the members "
-        "that match all "
-        "filters",
+        "[TAG <key> <value>]... [STATE <state>] [RELEASE <release>] [PROBLEM <code>] [OTHERKEYS]: "
+        "the members that match all filters",
         commands_hearsay_members),
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<n>: sets the replication offset of the store that this node represents",
@@ -38,7 +37,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         "services",
         commands_hearsay_services),
     CMD("status", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[MYSELF]: the state of the cluster and of each node, for hearsayctl",
+        "[MYSELF|BRIEF <count> [<name> ...]]: the state of the cluster and of each node, for "
+        "hearsayctl",
         commands_hearsay_status),
     CMD("tag", -4, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "SET <key> <value> [<key> <value> ...]|DEL <key> [<key> ...]: changes this node's tags",
