@@ -25,7 +25,7 @@ class Relay(socketserver.BaseRequestHandler):
     """Counts the bytes of the replies. It can garble each selection, which the node then refuses."""
 
     def handle(self):
-        with socket.create_connection((host(1), PORT)) as node:
+        with socket.create_connection((self.server.target, PORT)) as node:
             while True:
                 source = select.select([self.request, node], [], [])[0][0]
                 data = source.recv(1 << 16)
@@ -81,10 +81,15 @@ class BriefReplies(DiscoveryCase):
         self.assertEqual(ctl(nodes[3], "leave").returncode, 0)
         nodes[4].stop(signal.SIGKILL)
         self.wait(lambda: node.call("HEARSAY", "MEMBERS", "STATE", "fail"))
+        # Only some members get the reports that lead to a verdict.
+        self.relay.target = self.wait(lambda: next(
+            (n.address for i, n in nodes.items()
+             if i not in (3, 4) and "REPORTED BY" in ctl(n, "why", "m4").stdout), None))
+        self.compare("why m4", r"REPORTED BY.*(\n\w+ +127\S+ .*)+\n$")
+        self.relay.target = node.address
         self.compare("status", rf"(?s)Nodes:    {MEMBERS}, 1 left, 1 fail.*and 8 more nodes")
         for name in "m2", my_id(plain)[:8].upper(), f"{host(2)}:{PORT}":
             self.compare(f"why {name}", "Name: +m2")
-        self.compare("why m4", r"REPORTED BY.*(\n\w+ +127\S+ .*)+\n$")
         self.compare("why m99", "no node matches")
         self.compare("keys", rf"(?s){MEMBERS - 1} of {MEMBERS - 1}.*m3 .* is not checked")
         self.compare(f"keys --expect {self.key_file('a')} --json", '"differing": ?\\[\\]')
