@@ -101,11 +101,11 @@ struct hs_catalog {
     uint64_t version; /* the serial of the topology in which a service last changed or ended */
     uint64_t flips_n; /* how often reserve instances have begun or ceased to count as passing */
     struct hs_catalog_service **services; /* sorted by name */
-    uint32_t services_n;
-    bool doubts_reach;           /* as in the topology */
-    struct hs_instances names;   /* see hs_catalog_members() */
-    uint64_t definitions_digest; /* the sum over all services */
-    struct hs_alerts *alerts;    /* for each node, if the catalog has names */
+    uint32_t services_n, served_n;        /* served_n: those with a passing instance */
+    bool doubts_reach;                    /* as in the topology */
+    struct hs_instances names;            /* see hs_catalog_members() */
+    uint64_t definitions_digest;          /* the sum over all services */
+    struct hs_alerts *alerts;             /* for each node, if the catalog has names */
     uint32_t alerts_max;
     /* Each is the sum of the digests of the instances with certain tags. */
     uint32_t tag_digests[HS_TAG_DIGESTS];

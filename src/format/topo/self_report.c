@@ -56,39 +56,62 @@ bool hs_self_report_has(const struct hs_topo_node *n, const char *code)
     return false;
 }
 
-static void count(struct hs_census *c, const char word[HS_RELEASE_SIZE], uint32_t ix)
+/* Consecutive members with the same report, which is then read only once. */
+struct run {
+    uint32_t n;
+    uint16_t first[HS_CENSUS_EXAMPLES];
+};
+
+static void count(struct hs_census *c, const char word[HS_RELEASE_SIZE], const struct run *run)
 {
     struct hs_census_group *g = c->groups;
 
     while (g < c->groups + c->n && strcmp(g->word, word) != 0)
         g++;
     if (g == c->groups + HS_CENSUS_GROUPS_MAX) {
-        c->others_n++;
+        c->others_n += run->n;
         return;
     }
     if (g == c->groups + c->n) {
         c->n++;
         memcpy(g->word, word, strlen(word) + 1);
     }
-    if (g->members_n < HS_CENSUS_EXAMPLES)
-        g->examples[g->members_n] = (uint16_t)ix;
-    g->members_n++;
+    for (uint32_t i = 0; i < run->n && g->members_n + i < HS_CENSUS_EXAMPLES; i++)
+        g->examples[g->members_n + i] = run->first[i];
+    g->members_n += run->n;
+}
+
+static void count_run(const struct hs_topo *t, const struct run *run, struct hs_fleet_census *out)
+{
+    char release[HS_RELEASE_SIZE], timeout[HS_RELEASE_SIZE], code[HS_PROBLEM_CODE_SIZE];
+    const char *rest = read_head(&t->nodes[run->first[0]], release, timeout);
+
+    count(&out->releases, release, run);
+    if (timeout[0] != '\0')
+        count(&out->timeouts, timeout, run);
+    while (hs_self_report_next(&rest, code))
+        count(&out->problems, code, run);
 }
 
 void hs_self_report_census(const struct hs_topo *t, struct hs_fleet_census *out)
 {
-    char release[HS_RELEASE_SIZE], timeout[HS_RELEASE_SIZE], code[HS_PROBLEM_CODE_SIZE];
+    struct run run = {0};
 
     memset(out, 0, sizeof(*out));
     for (uint32_t ix = 0; t->is_fleet && ix < t->nodes_n; ix++) {
-        if (!hs_self_report_counts(&t->nodes[ix]))
+        const struct hs_topo_node *n = &t->nodes[ix];
+        if (!hs_self_report_counts(n))
             continue;
-        const char *rest = read_head(&t->nodes[ix], release, timeout);
-        count(&out->releases, release, ix);
-        if (timeout[0] != '\0')
-            count(&out->timeouts, timeout, ix);
-        while (hs_self_report_next(&rest, code))
-            count(&out->problems, code, ix);
-        out->drained_n += t->nodes[ix].is_drained;
+        if (run.n > 0 &&
+            strcmp(hs_topo_self_report(n), hs_topo_self_report(&t->nodes[run.first[0]])) != 0) {
+            count_run(t, &run, out);
+            run.n = 0;
+        }
+        if (run.n < HS_CENSUS_EXAMPLES)
+            run.first[run.n] = (uint16_t)ix;
+        run.n++;
+        out->drained_n += n->is_drained;
     }
+    if (run.n > 0)
+        count_run(t, &run, out);
 }

@@ -108,6 +108,7 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
 {
     uint64_t digest = s->digest;
     bool was_listed = catalog_lists_reserve(s), had_reserve = s->reserve_n > 0;
+    u->catalog->served_n -= hs_catalog_passing(s) > 0;
     for (const struct edit *e = edits; e < edits + n; e++) {
         uint32_t step = e->is_added ? 1 : UINT32_MAX;
         s->digest += e->is_added ? e->digest : 0 - e->digest;
@@ -121,6 +122,7 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
     s->digest -= s->needs_reserve;
     s->needs_reserve = u->after->doubts_reach && s->reserve_n > 0;
     s->digest += s->needs_reserve;
+    u->catalog->served_n += hs_catalog_passing(s) > 0;
     if (s->digest != digest)
         s->version = u->catalog->version = u->after->serial;
     u->catalog->flips_n +=

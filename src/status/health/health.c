@@ -151,7 +151,7 @@ static void summarise_members(const struct assessment *a, uint32_t down_n, char 
     uint32_t unstable_n = 0;
     for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
         unstable_n +=
-            a->topo->nodes[ix].is_unstable && a->report->nodes[ix].state == HS_HEALTH_NODE_PFAIL;
+            a->report->nodes[ix].state == HS_HEALTH_NODE_PFAIL && a->topo->nodes[ix].is_unstable;
     int used = snprintf(text, n, "%u member%s %s", down_n, down_n == 1 ? " is" : "s are",
                         unstable_n == down_n ? "unstable"
                         : unstable_n > 0     ? "down, unreachable or unstable"

@@ -34,7 +34,7 @@ void health_judge_services(struct assessment *a)
             t->kept_n, health_plural(t->kept_n));
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
-    for (uint32_t i = 0; t->has_list && i < n; i++)
+    for (uint32_t i = 0; t->has_list && i < n && t->catalog->served_n < n; i++)
         if (hs_catalog_passing(all[i]) == 0)
             add_service_down(a, all[i]);
     for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)

@@ -148,6 +148,10 @@ static struct body render_from_scratch(struct hs_topo *t, const struct query *q)
     ck_assert(hs_catalog_update(&c, NULL, t, true));
     ck_assert_uint_eq(c->definitions_digest, kept->definitions_digest);
     ck_assert_mem_eq(c->tag_digests, kept->tag_digests, sizeof(c->tag_digests));
+    uint32_t served_n = 0;
+    for (uint32_t i = 0; i < c->services_n; i++)
+        served_n += hs_catalog_passing(c->services[i]) > 0;
+    ck_assert_uint_eq(kept->served_n, served_n);
     memset(c->alerts, 1, c->alerts_max * sizeof(c->alerts[0]));
     for (uint32_t i = 0; i < c->services_n; i++)
         for (uint32_t k = 0; k < c->services[i]->instances.n; k++)
