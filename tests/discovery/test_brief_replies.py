@@ -22,7 +22,7 @@ ROW_BYTES = 150
 
 
 class Relay(socketserver.BaseRequestHandler):
-    """Counts the bytes of the replies. It can garble each selection, which the node then refuses."""
+    """Counts the bytes of the replies. It can garble each selection, which the node refuses."""
 
     def handle(self):
         with socket.create_connection((self.server.target, PORT)) as node:
