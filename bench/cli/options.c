@@ -1,5 +1,6 @@
 /* options.c - parses the command line from one table. */
 #include "options.h"
+#include "fleet/roster.h"
 #include "values.h"
 
 #include "hearsay/definitions.h"
@@ -102,6 +103,8 @@ static const struct row {
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
+    {"service-size", NUMBER, AT(service_size), 1, SERVICE_SLOTS},
+    {"zones", NUMBER, AT(zones), 0, PEERS_MAX},
     {"host-services", NUMBER, AT(host_services), 0, HS_INSTANCES_MAX},
     {"watchers", NUMBER, AT(watchers), 0, 4096}, /* the target's limit of waiting queries */
     {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
@@ -109,6 +112,7 @@ static const struct row {
     {"queries", RATE, AT(queries), 0, QUERIES_MAX},
     {"idle-streams", NUMBER, AT(idle_streams), 0, PEERS_MAX},
     {"broadcast-linger", LINGER, AT(linger_ms), 0, 0},
+    {"no-lost-hosts", FLAG, AT(loses_no_hosts), 0, 0},
     {"allow-restarts", FLAG, AT(allows_restarts), 0, 0},
     {"ramp", RAMP, 0, 0, 0},
     {"within", TIME, AT(within_ms), 1, 0},
@@ -331,6 +335,7 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .form_ms = 120000,
                           .kill_percent = UNSET,
                           .services = 3,
+                          .service_size = SERVICE_SLOTS,
                           .heartbeats = UNSET,
                           .churn = UNSET,
                           .queries = UNSET,

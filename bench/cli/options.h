@@ -63,13 +63,14 @@ struct options {
     double rate; /* 0: no limit in broadcast mode, and no messages in a fleet */
     double asks; /* broadcast: the rate of HEARSAY ASK, which replaces PUBLISH */
     bool has_asks;
-    uint32_t channels;     /* subscribers */
-    uint32_t members;      /* check; 0: all that have not left */
-    uint32_t messages;     /* broadcast; 0: no limit */
-    double churn, queries; /* fleet */
+    uint32_t channels;            /* subscribers */
+    uint32_t members;             /* check; 0: all that have not left */
+    uint32_t messages;            /* broadcast; 0: no limit */
+    double churn, queries;        /* fleet */
+    uint32_t service_size, zones; /* fleet */
     uint32_t services, host_services, watchers, instance_tags, heartbeats; /* fleet */
     uint32_t idle_streams, within_ms, linger_ms;                           /* fleet */
-    bool allows_restarts;                                                  /* fleet */
+    bool allows_restarts, loses_no_hosts;                                  /* fleet */
     enum ramp ramp;
     const char *key_file; /* the shared key of the bus */
     uint64_t seed;

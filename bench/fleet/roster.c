@@ -10,14 +10,14 @@
 enum {
     PLACE_LEN = 4, /* an ID ends with its member's place in hexadecimal, and the mark */
     PLACE_OFF = HS_ID_LEN - PEER_ID_MARK_LEN - PLACE_LEN,
-    ZONES = 3,
-    REPORTS = 2, /* the third observer sends the verdict instead of its report */
+    ZONE_TAGS = 3, /* the values of the tag "zone", which is only a tag */
+    REPORTS = 2,   /* the third observer sends the verdict instead of its report */
 };
 
 bool roster_init(struct roster *r, uint64_t seed)
 {
     hs_prng_seed(&r->prng, seed);
-    r->groups_n = (r->places_n + SERVICE_SLOTS - 1) / SERVICE_SLOTS;
+    r->groups_n = (r->places_n + r->service_size - 1) / r->service_size;
     r->members = calloc(r->places_n, sizeof(*r->members));
     return r->members != NULL;
 }
@@ -150,7 +150,7 @@ void roster_member_name(const struct roster *r, uint32_t place, char name[MEMBER
 void roster_tags(const struct roster *r, uint32_t place, char tags[HS_TAGS_SIZE])
 {
     snprintf(tags, HS_TAGS_SIZE, "release=%u\nzone=zone-%u\n", r->members[place].release,
-             place % ZONES);
+             place % ZONE_TAGS);
 }
 
 /* ---- frames ---- */
@@ -196,13 +196,17 @@ static uint32_t put_record(const struct roster *r, uint32_t place, uint8_t *dst)
     roster_member_name(r, place, name);
     len += hs_wire_put_ext_string(pong + len, HS_EXT_HUMAN_NODENAME, name);
     len += hs_wire_put_ext_shardid(pong + len, m->id.hex);
+    if (r->zones_n > 0) {
+        snprintf(name, sizeof(name), "az-%u", place % r->zones_n);
+        len += hs_wire_put_ext_string(pong + len, HS_EXT_ZONE, name);
+    }
     len += put_tags(r, place, pong + len);
     len += hs_wire_put_ext_life(pong + len, &(struct hs_life_ext){.reap_after_ms = r->reap_after_ms,
                                                                   .process = m->process,
                                                                   .cluster_name = r->cluster_name,
                                                                   .has_left = m->fate == FATE_LEFT,
                                                                   .keys = r->keys});
-    hs_wire_finish(pong, HS_MSG_PONG, 0, 4, len);
+    hs_wire_finish(pong, HS_MSG_PONG, 0, r->zones_n > 0 ? 5 : 4, len);
     struct hs_item item = {.type = HS_ITEM_MEMBER,
                            .id = (const uint8_t *)m->id.hex,
                            .number = m->entry.version,

@@ -50,6 +50,8 @@ struct roster {
     struct member *members; /* by place */
     uint32_t places_n, alive_n;
     uint32_t services_each, instance_tags_n, groups_n;
+    uint32_t service_size;    /* the used slots of each service, 1 to SERVICE_SLOTS */
+    uint32_t zones_n;         /* 0: the members announce no availability zone */
     uint32_t host_services_n; /* run on every member, besides services_each */
     uint32_t cluster_name, reap_after_ms;
     struct hs_key_ids keys;

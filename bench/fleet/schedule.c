@@ -139,6 +139,8 @@ static bool turn_over(struct schedule *s, struct change *c)
         return true;
     }
     c->kind = kinds[hs_prng_below(&s->prng, sizeof(kinds) / sizeof(kinds[0]))];
+    if (c->kind == CHANGE_LOSS && s->loses_no_hosts)
+        c->kind = CHANGE_CRASH;
     c->place = draw_rested(s, r->places_n, c->planned_ns);
     if (c->place == HS_NIL || r->alive_n <= s->peers_n - s->peers_n / 4)
         return false;

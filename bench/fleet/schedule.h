@@ -32,6 +32,7 @@ struct schedule {
     uint32_t peers_n; /* joins restore this many living members */
     uint32_t flaky_n; /* only the places below this number change their check results */
     double rate;
+    bool loses_no_hosts;
     int64_t crash_verdict_ns, loss_verdict_ns; /* delays after the departure */
     bool has_turnover;                         /* false: no member joins or departs */
     int64_t began_ns;                          /* 0: stopped */

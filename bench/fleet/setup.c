@@ -53,6 +53,8 @@ static bool create_members(struct fleet *f)
     f->beat_gap_ns = (beat_ms > SAMPLE_MS ? beat_ms : SAMPLE_MS) * NS_PER_MS;
     hs_prng_seed(&f->prng, f->o->seed + 2);
     r->services_each = f->o->services;
+    r->service_size = f->o->service_size;
+    r->zones_n = f->o->zones;
     r->host_services_n = f->o->host_services;
     r->instance_tags_n = f->o->instance_tags;
     r->cluster_name = f->target.cluster_name;
@@ -65,6 +67,7 @@ static bool create_members(struct fleet *f)
         .roster = r,
         .peers_n = f->o->peers,
         .rate = f->o->mode == MODE_FLEET ? f->o->churn : 0,
+        .loses_no_hosts = f->o->loses_no_hosts,
         .crash_verdict_ns =
             (restart_ms > 0 && restart_ms < timeout_ms ? restart_ms : timeout_ms) * NS_PER_MS,
         .loss_verdict_ns = timeout_ms * NS_PER_MS};

@@ -211,6 +211,8 @@ void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
 {
     report_json_number(f, "members", (double)r->formed);
     report_json_number(f, "services", o->services);
+    report_json_number(f, "service_size", o->service_size);
+    report_json_number(f, "zones", o->zones);
     report_json_number(f, "host_services", o->host_services);
     report_json_number(f, "instance_tags", o->instance_tags);
     report_json_number(f, "definitions_sent", (double)r->counts[N_DEFINITIONS]);

@@ -16,6 +16,7 @@ static void start(uint64_t seed, uint32_t tags_n)
 {
     r = (struct roster){.places_n = PLACES,
                         .services_each = 3,
+                        .service_size = SERVICE_SLOTS,
                         .instance_tags_n = tags_n,
                         .reap_after_ms = 6000,
                         .first_version = 2};
@@ -135,7 +136,8 @@ START_TEST(the_largest_member_announces_what_a_real_member_accepts)
     char text[HS_SERVICES_SIZE];
     struct hs_services_summary summary;
 
-    r = (struct roster){.places_n = 1, .services_each = HS_INSTANCES_MAX, .instance_tags_n = 16};
+    r = (struct roster){
+        .places_n = 1, .services_each = HS_INSTANCES_MAX, .service_size = 1, .instance_tags_n = 16};
     ck_assert(roster_init(&r, 1));
     roster_start(&r, 0);
     const char *announced = hs_services_from_wire(text, roster_put_services(&r, 0, text));
