@@ -100,6 +100,12 @@ verb_bench() {
         python3 bench/scripts/page.py "${@:2}"
         return
         ;;
+    wide)
+        need_to_try
+        build_to_try
+        /usr/bin/python3 bench/scripts/wide.py "${@:2}"
+        return
+        ;;
     failover)
         need_test
         verb_build
@@ -114,7 +120,7 @@ verb_bench() {
     for name in "$@"; do
         [[ " wire core ring framer " == *" $name "* ]] ||
             die "there is no benchmark '$name'; there are wire core ring framer compare" \
-                "all report grow scaling members page failover"
+                "all report grow scaling members page failover wide"
     done
     need_test
     verb_build

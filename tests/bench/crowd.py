@@ -1,0 +1,1 @@
+../../bench/scripts/crowd.py

@@ -1,0 +1,1 @@
+../../bench/scripts/fleet_sizes.py
