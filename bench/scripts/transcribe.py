@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Repeats a program that prints its figures, and rewrites a table of the manual from the output.
 
-    transcribe.py consul   tests/consul/benchmark.py; needs consul on PATH
+    transcribe.py consul   tests/consul/benchmark.py and watch_benchmark.py; needs consul on PATH
     transcribe.py crowd    bench/scripts/crowd.py
     transcribe.py guards   tests/guard/figures.py, with Redis and Valkey
     transcribe.py agents   tests/hosts/figures.py, with Redis and Valkey
@@ -28,7 +28,12 @@ CONSUL_ROWS = {
     "CPU per uncached reply, µs": "first_reply_cpu_us",
     "CPU of the idle agent, ms/s": "idle_cpu_ms_per_s",
     "The same with 4,000 waiting queries, ms/s": "waiting_cpu_ms_per_s",
-    "Private memory per waiting query, KiB": "waiting_kib_each"}
+    "Private memory per waiting query, KiB": "waiting_kib_each",
+    "Changing catalog: from a change to its watcher, median, ms": "lag_p50_ms",
+    "The same, p99, ms": "lag_p99_ms",
+    "Changing catalog: CPU of all processes, with watchers, ms/s": "watched_cpu_ms_per_s",
+    "The same without watchers, ms/s": "unwatched_cpu_ms_per_s",
+    "The difference, which the watchers cost, ms/s": "watchers_cpu_ms_per_s"}
 CROWD_ROWS = {
     "All nodes know all members and slots, s": "formed, on every node:",
     "Sockets per idle node": "TCP sockets per member:",
@@ -58,13 +63,14 @@ def number_after(label: str, text: str) -> float:
 def consul(options: argparse.Namespace) -> str:
     def cell(server: str, key: str) -> str:
         """A query that fails has a status instead of a time, or null after a timeout."""
-        values = [run[key] for run in runs if run["server"] == server]
+        values = [run[key] for run in runs if run["server"] == server and key in run]
         if all(isinstance(value, (int, float)) for value in values):
             return spread(values)
         return ", ".join(dict.fromkeys("timeout" if v is None else str(v) for v in values))
 
-    runs = list(map(json.loads, output("tests/consul/benchmark.py", "Benchmark.test_rounds",
-                                       HS_ROUNDS=str(options.rounds)).splitlines()))
+    runs = [json.loads(line) for program in ("benchmark.py", "watch_benchmark.py")
+            for line in output(f"tests/consul/{program}", "Benchmark.test_rounds",
+                               HS_ROUNDS=str(options.rounds)).splitlines()]
     return table([count_of(options.rounds), "hearsayd", f"Consul {version_of('consul')}"],
                  ([title, cell("hearsayd", key), cell("consul", key)]
                   for title, key in CONSUL_ROWS.items()))

@@ -19,6 +19,7 @@ verb_consul() {
     consul_programs consul
     if [ "${1:-}" = bench ]; then
         /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
+        /usr/bin/python3 tests/consul/watch_benchmark.py "${@:2}"
         return
     fi
     need python3-consul2
