@@ -250,7 +250,8 @@ struct hs_conf_speed {
 struct hs_conf_workload {
     double services, tags; /* instances per member, and tags per instance */
     double churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
-    bool is_given;         /* on the command line: any of these four */
+    double watchers;       /* blocking queries that clients repeat on this member's consul-port */
+    bool is_given;         /* on the command line: any of these five */
     bool has_services, has_tags, has_queries; /* on the command line */
     bool is_configured;              /* `services` counts the instances of the configuration */
     bool has_definitions;            /* the configured instances need more than a plain list */

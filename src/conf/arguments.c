@@ -89,6 +89,7 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
                                        {"--instance-tags", 0, 16, &w->tags, false},
                                        {"--churn", 0, 100000, &w->churn, false},
                                        {"--queries", 0, 1000000, &w->queries, false},
+                                       {"--watchers", 0, 4096, &w->watchers, true},
                                        {"--rate", 0, 100000000, &w->rate, false},
                                        {"--payload", 1, 1000000, &w->payload, true},
                                        {"--publishers", 1, HS_SLOTS, &w->publishers, true},
@@ -160,8 +161,8 @@ static bool options(struct conf_loader *l, int argc, char **argv)
     if (l->r->mode == HS_CONF_RUN && l->r->workload.has_broadcast)
         return conf_refuse(l, "--publishers, --rate, --payload and --zones go with --explain");
     if (l->r->mode == HS_CONF_RUN && l->r->workload.is_given)
-        return conf_refuse(l, "--instance-tags, --services, --churn and --queries go with "
-                              "--explain; to announce a service, use --service");
+        return conf_refuse(l, "--watchers, --instance-tags, --services, --churn and --queries go "
+                              "with --explain; to announce a service, use --service");
     return true;
 }
 

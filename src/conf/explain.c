@@ -189,10 +189,13 @@ void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,
     if (w->rate == 0 && w->publishers > 1)
         printf("\nThis estimate ignores --publishers, because no --rate is set.\n");
     if (!is_fleet && w->is_given)
-        printf("\nThis estimate ignores --services, --instance-tags, --churn and --queries, "
+        printf("\nThis estimate ignores --watchers, --services, --instance-tags, --churn and "
+               "--queries, "
                "because they apply only with --fleet.\n");
     else if (w->has_queries && c->dns_port == 0)
         printf("\nThis estimate ignores --queries, because no --dns-port is set.\n");
+    if (is_fleet && w->watchers > 0 && c->consul_port == 0)
+        printf("\nThis estimate ignores --watchers, because no --consul-port is set.\n");
     conf_warn_of_load(c, w);
     conf_warn_of_bandwidth(c, nodes, w);
 }

@@ -54,6 +54,12 @@ void conf_print_volume(double bytes_per_s);
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,
                         double heartbeats);
 double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
+/* The cores that watchers add: if no watched answer changes, if each change alters one watched
+ * answer with `instances_n` instances, and if all watchers follow that answer. */
+struct conf_watcher_cores {
+    double quiet, one, all;
+};
+struct conf_watcher_cores conf_watcher_cores(const struct hs_conf_workload *w, double instances_n);
 /* Whether the runs are frequent enough for broadcast-linger to pause the relays. */
 bool conf_relays_pause(const struct hs_conf *c, const struct hs_conf_workload *w);
 void conf_print_speed(const struct hs_conf_workload *w);

@@ -24,6 +24,13 @@ struct cost {
 static const struct cost CHANGE = {420, 160, 1700, 30};
 static const struct cost QUERY = {230, 14.5, 50000, 7.5};
 
+/* The Consul port's thread wakes at each change, and compares a digest for each waiting query.
+ * These figures are rough: they come from one busy EPYC among 5,000 emulated members. */
+static const struct cost REVIEW = {80, 30, 1700, 5};
+static const double COMPARE_US = 0.8, REPLY_US = 60; /* per watcher */
+static const double RENDER_US = 10, SEND_US = 0.5;   /* per instance in a reply */
+static const double RENDER_CORES_MAX = 0.25;         /* as in hs_render_resume_us() */
+
 /* On a relay with five children. */
 struct relay_cost {
     double cold_us; /* as above */
@@ -132,6 +139,21 @@ double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *
 double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
     return use_of_relay(c, w).total;
+}
+
+/* Beyond its share of a core, one reply covers several changes. One thread sends all replies. */
+struct conf_watcher_cores conf_watcher_cores(const struct hs_conf_workload *w, double instances_n)
+{
+    double quiet = use_of(w, &REVIEW, w->churn, w->watchers * COMPARE_US).total;
+    double render = warm_factor(w) * instances_n * RENDER_US / 1e6;
+    double send = warm_factor(w) * (REPLY_US + instances_n * SEND_US) / 1e6;
+    double replies = at_most(w->churn, RENDER_CORES_MAX / render);
+
+    quiet = at_most(quiet, RENDER_CORES_MAX);
+    return (struct conf_watcher_cores){.quiet = quiet,
+                                       .one = quiet + replies * (render + send),
+                                       .all = replies * render +
+                                              at_most(quiet + replies * w->watchers * send, 1)};
 }
 
 void conf_print_speed(const struct hs_conf_workload *w)

@@ -140,6 +140,23 @@ static void print_restarts(uint32_t nodes, const struct hs_conf_workload *w)
            RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
 }
 
+/* The cost depends on the queries, which no option describes. A service on every member is the
+ * largest answer that a proxy follows. */
+static void print_watchers(uint32_t nodes, const struct hs_conf_workload *w)
+{
+    struct conf_watcher_cores cores = conf_watcher_cores(w, nodes);
+
+    printf("\nWatchers: %.0f. They add this CPU time, depending on what they follow:\n\n",
+           w->watchers);
+    printf("  different services or tags   %.2f to %.2f %% of a core\n", 100 * cores.quiet,
+           100 * cores.one);
+    printf("  all the same service         %.2f to %.2f %% of a core\n", 100 * cores.quiet,
+           100 * cores.all);
+    printf(
+        "\nAt the low end, no watched answer changes. At the high end, each change alters one\n"
+        "answer, which lists an instance on every member. A list of all checks can cost more.\n");
+}
+
 static double beat_ms(const struct hs_conf *c)
 {
     return at_least(at_most((double)c->node_timeout_ms / BEAT_PART, BEAT_MS_MAX), TICK_MS);
@@ -182,6 +199,8 @@ void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs
            lost_ms / 1000);
     printf("  a silent node is FAIL after  about %.1f s: it goes from ok straight to FAIL\n",
            lost_ms / 1000);
+    if (w->watchers > 0 && c->consul_port != 0)
+        print_watchers(nodes, w);
     print_restarts(nodes, w);
     printf("The CPU time depends on the machine. 'hearsay-bench --mode fleet' measures it.\n");
 }

@@ -97,6 +97,7 @@ void hs_conf_print_help(void)
         "  --churn N            likewise, the changes per second in the fleet (default 10)\n"
         "  --queries N          likewise, the DNS queries per second to one member (default "
         "100)\n"
+        "  --watchers N         likewise, the blocking queries on its consul-port (default 0)\n"
         "  --rate N             with --explain, the broadcast messages per second (default: none)\n"
         "  --payload BYTES      likewise, the size of each message (default 64)\n"
         "  --publishers N       likewise, the members that share --rate (default 1)\n"

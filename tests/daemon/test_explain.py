@@ -86,6 +86,8 @@ class Explain(lib.Case):
         self.assertIn("ignores --queries", explain(*fleet, "--queries", "5"))
         self.assertIn("apply only with --fleet", explain("--nodes", "50", "--churn", "5"))
         self.assertNotIn("ignores", explain(*fleet, "--queries", "5", "--dns-port", "8600"))
+        self.assertIn("ignores --watchers", explain(*fleet, "--watchers", "5"))
+        self.assertIn("Watchers: 5.", explain(*fleet, "--watchers", "5", "--consul-port", "8500"))
         plain, tagged = explain(*fleet), explain(*fleet, "--instance-tags", "8")
         for part in "memory", "instances and definitions", "worst case":
             self.assertGreater(number(part, tagged), number(part, plain), part)

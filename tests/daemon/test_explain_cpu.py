@@ -47,6 +47,22 @@ class Cpu(lib.Case):
                 print(f"{load}: {ratios}", flush=True)
                 self.assertAlmostEqual(ratios[1], 1, delta=0.3)
 
+    def test_the_cost_of_watchers_lies_in_its_range(self):
+        load = ("--peers", "3000", "--churn", "50", "--queries", "0", "--watchers", "300")
+        member = ("--fleet", "test", "--consul-port", str(lib.free_port()))
+        text = subprocess.check_output([HEARSAYD, "--explain", *member, *load], text=True)
+        low, high = map(float, re.search(r"or tags +([\d.]+) to ([\d.]+)", text).groups())
+        percents = []
+        for watchers in "0", "300":
+            node = self.keep(Node(*member)).start()
+            percents.append(100 * json.loads(subprocess.check_output(
+                [lib.BENCH, "--mode", "fleet", "--target", f"127.0.0.1:{node.port}", *load[:-1],
+                 watchers, "--host-services", "1", "--warmup", "1s", "--duration", "5s", "--json",
+                 "-"], stderr=subprocess.DEVNULL, timeout=200))["cpu_cores"])
+            node.stop()
+        print(f"{percents} % of a core; predicted {low} to {high} more", flush=True)
+        self.assertTrue(0.7 * low <= percents[1] - percents[0] <= high)
+
 
 if __name__ == "__main__":
     lib.main()
