@@ -72,6 +72,37 @@ static inline bool hs_instance_may_have_tag(const struct hs_instance *in, uint64
     return (hs_tag_bits(key, in->node) & ~in->tag_bits) == 0;
 }
 
+/* The keys of a query's tags. Further tags are compared without the Bloom filters. */
+enum { HS_TAG_KEYS_MAX = 4 };
+struct hs_tag_keys {
+    uint32_t n;
+    uint64_t v[HS_TAG_KEYS_MAX];
+};
+
+static inline void hs_tag_keys_add(struct hs_tag_keys *keys, const char *tag, size_t n)
+{
+    if (keys->n < HS_TAG_KEYS_MAX)
+        keys->v[keys->n++] = hs_tag_key(tag, n);
+}
+
+/* `tags` has each tag with its NUL. */
+static inline struct hs_tag_keys hs_tag_keys_of(struct hs_fields tags)
+{
+    struct hs_tag_keys keys = {0};
+    for (const char *tag = tags.p; tag != tags.end; tag += strlen(tag) + 1)
+        hs_tag_keys_add(&keys, tag, strlen(tag));
+    return keys;
+}
+
+static inline bool hs_instance_may_have_tags(const struct hs_instance *in,
+                                             const struct hs_tag_keys *keys)
+{
+    for (uint32_t i = 0; i < keys->n; i++)
+        if (!hs_instance_may_have_tag(in, keys->v[i]))
+            return false;
+    return true;
+}
+
 struct hs_instances {
     struct hs_instance *v;
     uint32_t n, max;
@@ -86,8 +117,27 @@ struct hs_catalog_service {
     uint64_t digest;
     uint64_t definitions_digest; /* covers only their definitions, member IDs and addresses */
     uint64_t version;            /* the serial of the topology in which the digest last changed */
+    /* A Bloom filter of every tag that an instance has had. An outdated bit only costs time. */
+    uint64_t tag_bits;
     char name[];
 };
+
+/* Three of 64 bits. */
+static inline uint64_t hs_service_tag_bits(uint64_t key)
+{
+    return UINT64_C(1) << (key >> 58) | UINT64_C(1) << (key >> 52 & 63) |
+           UINT64_C(1) << (key >> 46 & 63);
+}
+
+/* False if no instance of the service has all these tags. */
+static inline bool hs_service_may_have_tags(const struct hs_catalog_service *s,
+                                            const struct hs_tag_keys *keys)
+{
+    for (uint32_t i = 0; i < keys->n; i++)
+        if ((hs_service_tag_bits(keys->v[i]) & ~s->tag_bits) != 0)
+            return false;
+    return true;
+}
 
 /* Upper bounds for the checks of one member that do not pass. Maintenance, a drain and being out of
  * service count as critical checks. */
@@ -128,6 +178,12 @@ const struct hs_catalog_service *hs_catalog_find(const struct hs_topo *t, const 
 /* The service `name`, in any case, or all services if name is NULL. Sets *n to their number. */
 const struct hs_catalog_service *const *hs_catalog_select(const struct hs_topo *t, const char *name,
                                                           uint32_t *n);
+/* Reading this many of the catalog's compact entries takes about as long as listing an instance. */
+enum { HS_CATALOG_SCAN_PART = 128 };
+/* The work of listing the services' instances with these tags, as a number of listed instances.
+ * It is at least the number of matches, or else more than `enough`. */
+size_t hs_catalog_work(const struct hs_catalog_service *const *services, uint32_t n,
+                       const struct hs_tag_keys *keys, size_t enough);
 /* The members whose name or ID prefix is the lower-case `name`, sorted by address. Only their
  * `node` and their address are valid. *exists also covers a name that ends with ".name". */
 const struct hs_instance *hs_catalog_members(const struct hs_topo *t, const char *name,
@@ -228,7 +284,7 @@ void hs_catalog_destroy(struct hs_catalog *c);
 void hs_catalog_attach(struct hs_topo *t);
 /* Attaches, and gives t an empty listing for each node. False if out of memory. */
 bool hs_catalog_add_listings(struct hs_topo *t);
-/* A copy of a published topology with its catalog, which shares the listings. NULL: no memory. */
-struct hs_topo *hs_catalog_clone_topo(const struct hs_topo *t);
+/* A copy of a published topology, which shares the listings. NULL: no memory. */
+struct hs_topo *hs_catalog_clone_topo(const struct hs_topo *t, bool with_catalog);
 
 #endif

@@ -111,7 +111,8 @@ void hs_published_drop(const struct hs_published *p); /* NULL is allowed */
 /* Exchanges a reference for one that may be held for long. A fleet's snapshot is copied, because
  * the owner needs its memory back for the next patch. NULL, and p is dropped, if out of memory. */
 const struct hs_published *hs_published_detach(const struct hs_published *p);
-/* The current snapshot, detached. */
-const struct hs_published *hs_published_take(struct hs_snapshot *s, uint32_t reader);
+/* The current snapshot, detached. The catalog can be many times larger than the members. */
+const struct hs_published *hs_published_take(struct hs_snapshot *s, uint32_t reader,
+                                             bool with_catalog);
 
 #endif

@@ -191,11 +191,14 @@ static void put_target_group(struct hs_buffer *out, const struct hs_topo *t,
 struct filter {
     const struct hs_topo *topo;
     struct hs_fields tags;
+    struct hs_tag_keys keys;
 };
 
 static bool has_tags(const void *filter, const struct hs_instance *in)
 {
     const struct filter *f = filter;
+    if (!hs_instance_may_have_tags(in, &f->keys))
+        return false;
     for (const char *tag = f->tags.p; tag != f->tags.end; tag += strlen(tag) + 1)
         if (!hs_instance_has_tag(f->topo, in, tag, strlen(tag)))
             return false;
@@ -205,11 +208,13 @@ static bool has_tags(const void *filter, const struct hs_instance *in)
 void hs_dashboard_put_services(struct hs_buffer *out, const struct hs_topo *t, const char *name,
                                struct hs_fields tags, bool for_prometheus)
 {
-    const struct filter f = {t, tags};
+    const struct filter f = {t, tags, hs_tag_keys_of(tags)};
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(t, name, &n);
     hs_json_open(out, NULL, '[');
     for (uint32_t i = 0; i < n; i++) {
+        if (!hs_service_may_have_tags(all[i], &f.keys))
+            continue;
         struct hs_selection s =
             hs_select(&(struct hs_query){.topo = t,
                                          .service = all[i],

@@ -60,7 +60,7 @@ static struct hs_rendered render(void *http, void *args, struct hs_quota *quota)
     const struct hs_http_conf *conf = &((const struct hs_http *)http)->conf;
     const struct order *o = args;
     struct http_source from = {conf, hs_events_newest(conf->watch), NULL, conf->render_reader};
-    from.view = hs_published_take(conf->snapshot, from.reader);
+    from.view = hs_published_take(conf->snapshot, from.reader, true);
     return write_text(&from, o->put, o->args, quota);
 }
 

@@ -137,7 +137,8 @@ static enum MHD_Result answer_cluster(struct hs_http *m, struct MHD_Connection *
         return http_answer_text(c, MHD_HTTP_BAD_REQUEST, "node= must be a node ID of 40 characters",
                                 NULL, NULL);
     struct cluster_question q = {.has_node = node != NULL, .without_links = links != NULL};
-    size_t items_n = node != NULL ? 1 : count_nodes(m) + http_count_instances(m, NULL);
+    size_t items_n =
+        node != NULL ? 1 : count_nodes(m) + http_count_instances(m, NULL, (struct hs_fields){0});
     if (node != NULL)
         memcpy(q.node.hex, node, HS_ID_LEN);
     else if (items_n <= HS_RENDER_INLINE_MAX)

@@ -150,8 +150,8 @@ void listings_go_on(struct hs_http *m, bool is_last);
 
 enum MHD_Result http_answer_services(struct hs_http *m, struct MHD_Connection *c,
                                      bool for_prometheus);
-/* Of one service, or of all if name is NULL. */
-size_t http_count_instances(const struct hs_http *m, const char *name);
+/* hs_catalog_work() for one service, or for all if name is NULL. Each tag ends with a NUL. */
+size_t http_count_instances(const struct hs_http *m, const char *name, struct hs_fields tags);
 
 /* ---- routes.c ---- */
 

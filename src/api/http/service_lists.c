@@ -44,14 +44,13 @@ static enum MHD_Result add_tag(void *question, enum MHD_ValueKind kind, const ch
     return MHD_YES;
 }
 
-size_t http_count_instances(const struct hs_http *m, const char *name)
+size_t http_count_instances(const struct hs_http *m, const char *name, struct hs_fields tags)
 {
     const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    size_t instances_n = 0;
+    struct hs_tag_keys keys = hs_tag_keys_of(tags);
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(view->topo, name, &n);
-    for (uint32_t i = 0; i < n; i++)
-        instances_n += all[i]->instances.n;
+    size_t instances_n = hs_catalog_work(all, n, &keys, HS_RENDER_INLINE_MAX);
     hs_snapshot_end(m->conf.snapshot, m->conf.reader);
     return instances_n;
 }
@@ -71,6 +70,7 @@ enum MHD_Result http_answer_services(struct hs_http *m, struct MHD_Connection *c
         return http_answer_text(c, MHD_HTTP_BAD_REQUEST,
                                 "the values of tag= exceed an instance's limit of 4 KiB", NULL,
                                 NULL);
-    return http_answer_listing(m, c, http_count_instances(m, name), put_services, &q,
+    size_t items_n = http_count_instances(m, name, (struct hs_fields){q.tags, q.tags + q.tags_n});
+    return http_answer_listing(m, c, items_n, put_services, &q,
                                offsetof(struct question, tags) + q.tags_n);
 }

@@ -58,14 +58,11 @@ struct source {
 
 /* ---- filter.c: the parameters `tag` and `node-meta` ---- */
 
-enum { FILTER_KEYS_MAX = 4 }; /* further tags are compared without the Bloom filter */
-
 struct filter {
     const struct hs_topo *topo;
     struct hs_fields key;
     bool has_node_meta;
-    uint32_t tag_keys_n;
-    uint64_t tag_keys[FILTER_KEYS_MAX];
+    struct hs_tag_keys tag_keys;
 };
 
 struct filter filter_of(const struct hs_topo *t, const struct query *q);
@@ -78,8 +75,6 @@ struct node_facts {
 
 void filter_node_facts(const struct hs_topo *t, uint32_t node, struct node_facts *out);
 bool filter_takes_node(const struct filter *f, uint32_t node);
-/* Reads no definition, and so accepts a few instances too many. */
-bool filter_may_take(const struct filter *f, const struct hs_instance *in);
 bool filter_takes(const void *filter, const struct hs_instance *in);
 
 /* ---- objects.c. `key` is as in json.h. ---- */

@@ -64,7 +64,7 @@ static void put_instances(struct output *o, enum endpoint endpoint)
     for (enum place place = o->is_near ? PLACE_OWN : PLACE_FAR; place <= last; place++) {
         for (uint32_t i = 0; i < s.n && !o->text.failed; i++) {
             const struct hs_instance *in = &s.v[i];
-            if (o->filter.tag_keys_n == 0 && place == PLACE_FAR)
+            if (o->filter.tag_keys.n == 0 && place == PLACE_FAR)
                 hs_catalog_read_ahead(t, s.v, s.n, i);
             if (!filter_takes(&o->filter, in) ||
                 (in->standing == HS_STANDING_KEPT ? PLACE_KEPT : place_of(o, in->node)) != place)
@@ -245,7 +245,7 @@ bool lists_is_long(const struct query *q, const struct hs_topo *t)
         if (s == NULL || s->instances.n <= HS_RENDER_INLINE_MAX)
             return false;
         for (uint32_t i = 0; i < s->instances.n && items_n <= HS_RENDER_INLINE_MAX; i++)
-            items_n += filter_may_take(&f, &s->instances.v[i]);
+            items_n += hs_instance_may_have_tags(&s->instances.v[i], &f.tag_keys);
     } else if (status >= CHECK_WARNING) {
         for (uint32_t i = 0; i < t->nodes_n; i++)
             items_n += alerts_of(t, i, status);

@@ -135,9 +135,10 @@ static uint64_t service_basis(const struct query *q, const struct filter *f, uin
     if (hs_fields_number(q->key, "near=", 0) == 1)
         origin = hs_wire_mix(hs_hash(&own->id, HS_ID_LEN), hs_hash(own->zone, strlen(own->zone)));
     uint64_t digest = s != NULL ? s->digest : 0;
-    if (s != NULL && f->tag_keys_n > 0)
-        digest = hs_wire_mix(topo->catalog->tag_digests[hs_tag_digest_ix(s->name, f->tag_keys[0])],
-                             s->needs_reserve);
+    if (s != NULL && f->tag_keys.n > 0)
+        digest =
+            hs_wire_mix(topo->catalog->tag_digests[hs_tag_digest_ix(s->name, f->tag_keys.v[0])],
+                        s->needs_reserve);
     return hs_wire_mix(digest, namesakes + origin);
 }
 

@@ -46,11 +46,11 @@ void hs_published_drop(const struct hs_published *p)
     hs_free(kept);
 }
 
-static struct hs_published *clone_of(const struct hs_published *p)
+static struct hs_published *clone_of(const struct hs_published *p, bool with_catalog)
 {
     const size_t from = offsetof(struct hs_published, conf_n);
     struct hs_published *copy = hs_reserve(sizeof(*copy));
-    if (copy == NULL || (copy->topo = hs_catalog_clone_topo(p->topo)) == NULL) {
+    if (copy == NULL || (copy->topo = hs_catalog_clone_topo(p->topo, with_catalog)) == NULL) {
         hs_free(copy);
         return NULL;
     }
@@ -60,20 +60,26 @@ static struct hs_published *clone_of(const struct hs_published *p)
     return copy;
 }
 
-const struct hs_published *hs_published_detach(const struct hs_published *p)
+static const struct hs_published *detach(const struct hs_published *p, bool with_catalog)
 {
     if (!p->topo->is_fleet)
         return p;
-    const struct hs_published *copy = clone_of(p);
+    const struct hs_published *copy = clone_of(p, with_catalog);
     hs_published_drop(p);
     return copy;
 }
 
-const struct hs_published *hs_published_take(struct hs_snapshot *s, uint32_t reader)
+const struct hs_published *hs_published_detach(const struct hs_published *p)
+{
+    return detach(p, true);
+}
+
+const struct hs_published *hs_published_take(struct hs_snapshot *s, uint32_t reader,
+                                             bool with_catalog)
 {
     const struct hs_published *p = hs_published_keep(hs_published_begin(s, reader));
     hs_snapshot_end(s, reader);
-    return hs_published_detach(p);
+    return detach(p, with_catalog);
 }
 
 void hs_published_destroy(void *ptr)

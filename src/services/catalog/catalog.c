@@ -151,6 +151,24 @@ const struct hs_catalog_service *hs_catalog_find(const struct hs_topo *t, const 
     return n > 0 ? found[0] : NULL;
 }
 
+size_t hs_catalog_work(const struct hs_catalog_service *const *services, uint32_t n,
+                       const struct hs_tag_keys *keys, size_t enough)
+{
+    enum { SERVICE_ENTRIES = 4 }; /* each service is a cache miss, unlike its entries */
+    size_t listed_n = 0, skipped_n = 0;
+    for (uint32_t i = 0; i < n && listed_n + skipped_n / HS_CATALOG_SCAN_PART <= enough; i++) {
+        const struct hs_instances *list = &services[i]->instances;
+        if (keys->n == 0)
+            listed_n += list->n;
+        else if (!hs_service_may_have_tags(services[i], keys))
+            skipped_n += SERVICE_ENTRIES;
+        else
+            for (const struct hs_instance *in = list->v; in < list->v + list->n; in++)
+                ++*(hs_instance_may_have_tags(in, keys) ? &listed_n : &skipped_n);
+    }
+    return listed_n + skipped_n / HS_CATALOG_SCAN_PART;
+}
+
 enum hs_standing catalog_member_standing(const struct hs_topo_node *n)
 {
     enum hs_member_state state = hs_topo_member_state(n);

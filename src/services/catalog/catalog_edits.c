@@ -73,6 +73,7 @@ static void add_definition(struct hs_catalog *c, struct edit *e, const struct hs
     for (const char *tag; (tag = hs_fields_next(&rest, "tag=")) != NULL;) {
         uint64_t key = hs_tag_key(tag, strlen(tag));
         e->in.tag_bits |= hs_tag_bits(key, e->in.node);
+        e->service_tag_bits |= hs_service_tag_bits(key);
         c->tag_digests[hs_tag_digest_ix(e->service, key)] +=
             (uint32_t)(e->is_added ? e->digest : 0 - e->digest);
     }
@@ -125,9 +126,9 @@ static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node,
 {
     if (!u->has_names)
         return;
-    add_edit(u, (struct edit){"", 0, 0, name_at(t, node, NAME_BY_ID), 0, is_added});
+    add_edit(u, (struct edit){"", 0, 0, 0, name_at(t, node, NAME_BY_ID), 0, is_added});
     if (t->nodes[node].nodename[0] != '\0')
-        add_edit(u, (struct edit){"", 0, 0, name_at(t, node, NAME_BY_NAME), 0, is_added});
+        add_edit(u, (struct edit){"", 0, 0, 0, name_at(t, node, NAME_BY_NAME), 0, is_added});
 }
 
 /* Whether two states of a member give its instances the same properties. */

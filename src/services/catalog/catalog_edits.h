@@ -7,6 +7,7 @@
 struct edit {
     const char *service; /* not terminated; "" for an edit of the names */
     uint64_t digest, definition_digest;
+    uint64_t service_tag_bits;
     struct hs_instance in;
     uint8_t service_n;
     bool is_added;

@@ -114,6 +114,7 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
         s->digest += e->is_added ? e->digest : 0 - e->digest;
         uint64_t defined = e->is_added ? e->definition_digest : 0 - e->definition_digest;
         s->definitions_digest += defined;
+        s->tag_bits |= e->service_tag_bits;
         u->catalog->definitions_digest += defined;
         s->ready_n += e->in.standing == HS_STANDING_READY ? step : 0;
         s->reserve_n += catalog_is_reserve((enum hs_standing)e->in.standing) ? step : 0;

@@ -23,13 +23,14 @@ bool hs_catalog_add_listings(struct hs_topo *t)
     return t->listings != NULL;
 }
 
-struct hs_topo *hs_catalog_clone_topo(const struct hs_topo *t)
+struct hs_topo *hs_catalog_clone_topo(const struct hs_topo *t, bool with_catalog)
 {
     struct hs_topo *copy = hs_topo_clone(t);
     if (copy == NULL)
         return NULL;
     hs_catalog_attach(copy);
-    if ((t->catalog != NULL && (copy->catalog = hs_catalog_clone(t->catalog)) == NULL) ||
+    if ((with_catalog && t->catalog != NULL &&
+         (copy->catalog = hs_catalog_clone(t->catalog)) == NULL) ||
         (t->listings != NULL && !hs_catalog_add_listings(copy))) {
         hs_topo_destroy(copy);
         return NULL;

@@ -45,7 +45,7 @@ static const char *put_links(const struct listing *l)
 
 void commands_cluster_links(struct call *c)
 {
-    commands_list(c, hs_topo_links(c->view->topo), put_links);
+    commands_list(c, hs_topo_links(c->view->topo), put_links, FROM_NODES);
 }
 
 static void put_replicas(struct call *c, uint16_t master, const struct hs_owned_ranges *r)

@@ -187,7 +187,7 @@ static void reply(struct call *c, enum render what, listing_put *put)
     c->s->rendered_form = what * RENDER_FORMS + (uint32_t)form;
     bool is_cached = is_current(*place, c->view->version);
     if (!is_cached && is_long(c->view->topo, what)) {
-        commands_list_later(c, put, send_rendered);
+        commands_list_later(c, put, FROM_NODES, send_rendered);
         return;
     }
     if (!is_cached && renew(c->a, c->s->reactor, place) != NULL) {

@@ -109,5 +109,5 @@ static const char *put_links(const struct listing *l)
 
 void commands_hearsay_links(struct call *c)
 {
-    commands_list(c, c->view->topo->nodes_n, put_links);
+    commands_list(c, c->view->topo->nodes_n, put_links, FROM_NODES);
 }

@@ -221,5 +221,5 @@ void commands_hearsay_members(struct call *c)
     size_t n = t->nodes_n;
     if (n > HS_RENDER_INLINE_MAX && c->argc > 2)
         n = read_filters(&l, &f) == NULL ? count(t, &f) : 0;
-    commands_list(c, n, put_members);
+    commands_list(c, n, put_members, FROM_NODES);
 }

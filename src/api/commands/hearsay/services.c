@@ -2,6 +2,7 @@
 #include "report.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum { INSTANCE_PAIRS = 12, STATES = HS_INSTANCE_DOWN + 1 };
 enum { FILTERS_MAX = 32 }; /* bounds the work per instance */
@@ -12,10 +13,13 @@ struct question {
     uint32_t services_n;
     const struct hs_arg *tags[FILTERS_MAX];
     size_t tags_n;
+    struct hs_tag_keys tag_keys;
     const struct hs_arg *unless; /* NULL unless the client follows the service */
     int state;                   /* enum hs_instance_state, or STATES for any */
     bool wants_summary;
     const struct hs_arg *member; /* a name, an IP address or the start of an ID; or NULL */
+    uint32_t node;               /* the only member that matches, if that is known; else HS_NIL */
+    const struct hs_catalog_service *of_node[HS_INSTANCES_MAX];
 };
 
 /* One service as DNS would answer it, and the same without a preferred zone. */
@@ -34,13 +38,54 @@ static int state_named(const struct hs_arg *name)
     return state;
 }
 
+enum { ID_PREFIX_MIN = 8 }; /* as hearsayctl shows an ID */
+
+static bool is_member(const struct hs_topo_node *n, const struct hs_arg *a)
+{
+    return commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
+           (a->n >= ID_PREFIX_MIN && a->n <= HS_ID_LEN && memcmp(a->p, n->id.hex, a->n) == 0);
+}
+
+static int compare_services(const void *left, const void *right)
+{
+    return strcmp((*(const struct hs_catalog_service *const *)left)->name,
+                  (*(const struct hs_catalog_service *const *)right)->name);
+}
+
+/* Keeps only the services of the wanted member, unless several members match. */
+static void narrow_to_member(struct question *q)
+{
+    const struct hs_topo *t = q->topo;
+    uint32_t node = HS_NIL, n = 0;
+    struct hs_service own;
+    for (uint32_t i = 0; i < t->nodes_n; i++) {
+        if (!is_member(&t->nodes[i], q->member) || t->nodes[i].has_left)
+            continue;
+        if (node != HS_NIL)
+            return;
+        node = i;
+    }
+    for (uint32_t i = 0; node != HS_NIL && hs_catalog_instance_at(t, node, i, &own); i++) {
+        HS_ASSERT(n < HS_INSTANCES_MAX);
+        q->of_node[n] = hs_catalog_find(t, own.name);
+        n += q->of_node[n] != NULL;
+    }
+    qsort(q->of_node, n, sizeof(const struct hs_catalog_service *), compare_services);
+    q->node = node;
+    q->services = q->of_node;
+    q->services_n = 0;
+    for (uint32_t i = 0; i < n; i++)
+        if (i == 0 || q->of_node[i] != q->of_node[i - 1])
+            q->of_node[q->services_n++] = q->of_node[i];
+}
+
 /* NULL, or the error. */
 static const char *read_question(const struct listing *l, struct question *q)
 {
     char name[HS_SERVICE_NAME_SIZE] = "";
     bool is_named = l->argc > 2 && !commands_arg_is(&l->argv[2], "*");
     _Static_assert(FILTERS_MAX == 32, "an error names the limit");
-    *q = (struct question){.topo = l->view->topo, .state = STATES};
+    *q = (struct question){.topo = l->view->topo, .state = STATES, .node = HS_NIL};
     if (is_named && l->argv[2].n < sizeof(name))
         memcpy(name, l->argv[2].p, l->argv[2].n);
     for (size_t i = 3; i < l->argc; i++) {
@@ -50,6 +95,7 @@ static const char *read_question(const struct listing *l, struct question *q)
             if (q->tags_n == FILTERS_MAX)
                 return "at most 32 TAG filters are allowed";
             q->tags[q->tags_n++] = &l->argv[++i];
+            hs_tag_keys_add(&q->tag_keys, l->argv[i].p, l->argv[i].n);
         } else if (commands_arg_is(a, "state") && has_value && q->state == STATES) {
             if ((q->state = state_named(&l->argv[++i])) == STATES)
                 return "the state must be passing, failing, drained or down";
@@ -64,12 +110,16 @@ static const char *read_question(const struct listing *l, struct question *q)
         }
     }
     q->services = hs_catalog_select(q->topo, is_named ? name : NULL, &q->services_n);
+    if (!is_named && q->member != NULL)
+        narrow_to_member(q);
     return hs_catalog_can_answer(q->topo, is_named ? name : NULL) ? NULL : HS_CATALOG_NO_LIST;
 }
 
 static bool has_tags(const void *question, const struct hs_instance *in)
 {
     const struct question *q = question;
+    if (!hs_instance_may_have_tags(in, &q->tag_keys))
+        return false;
     for (size_t i = 0; i < q->tags_n; i++)
         if (memchr(q->tags[i]->p, '\0', q->tags[i]->n) != NULL ||
             !hs_instance_has_tag(q->topo, in, q->tags[i]->p, q->tags[i]->n))
@@ -109,17 +159,10 @@ static enum hs_instance_state state_of(const struct answer *a, const struct hs_i
     return is_near ? HS_INSTANCE_PASSING : hs_selection_state(&a->all, in);
 }
 
-enum { ID_PREFIX_MIN = 8 }; /* as hearsayctl shows an ID */
-
-static bool is_member(const struct hs_topo_node *n, const struct hs_arg *a)
-{
-    return commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
-           (a->n >= ID_PREFIX_MIN && a->n <= HS_ID_LEN && memcmp(a->p, n->id.hex, a->n) == 0);
-}
-
 static bool is_shown(const struct question *q, const struct answer *a, const struct hs_instance *in)
 {
-    return (q->state == STATES || q->state == (int)state_of(a, in)) && has_tags(q, in) &&
+    return (q->node == HS_NIL || q->node == in->node) &&
+           (q->state == STATES || q->state == (int)state_of(a, in)) && has_tags(q, in) &&
            (q->member == NULL || is_member(&q->topo->nodes[in->node], q->member));
 }
 
@@ -196,6 +239,8 @@ static size_t count_elements(const struct listing *l, const struct question *q)
     size_t elements_n = 0;
     for (uint32_t i = 0; i < q->services_n; i++) {
         uint32_t n = q->services[i]->instances.n;
+        if (!hs_service_may_have_tags(q->services[i], &q->tag_keys))
+            continue;
         if (q->tags_n > 0 || q->state != STATES || q->member != NULL) {
             struct answer a = select_for(l, q, i, &scratch);
             n = count(q, &a, (uint32_t[STATES]){0});
@@ -234,11 +279,13 @@ static const char *put_services(const struct listing *l)
     }
     hs_resp_array(l->out, count_elements(l, &q));
     for (uint32_t i = 0; i < q.services_n; i++) {
+        if (!hs_service_may_have_tags(q.services[i], &q.tag_keys))
+            continue;
         struct answer a = select_for(l, &q, i, &scratch);
         if (q.wants_summary)
             put_summary(l->out, &q, &a);
         for (uint32_t k = 0; !q.wants_summary && k < a.all.n; k++) {
-            if (q.state == STATES && q.member == NULL)
+            if (q.state == STATES && q.member == NULL && q.tags_n == 0)
                 hs_catalog_read_ahead(q.topo, a.all.v, a.all.n, k);
             if (is_shown(&q, &a, &a.all.v[k]))
                 put_instance(l->out, &q, &a, &a.all.v[k]);
@@ -247,14 +294,26 @@ static const char *put_services(const struct listing *l)
     return NULL;
 }
 
+/* The renderer starts with a copy of the snapshot, which costs far more than a short reply. So only
+ * the instances that may be listed count in full. */
+static size_t work_of(const struct question *q)
+{
+    size_t entries_max = (size_t)HS_CATALOG_SCAN_PART * (HS_RENDER_INLINE_MAX + 1);
+    bool reads_only_entries =
+        q->node != HS_NIL || (q->wants_summary && q->tags_n == 0 && q->member == NULL);
+    if (!reads_only_entries)
+        return hs_catalog_work(q->services, q->services_n, &q->tag_keys, HS_RENDER_INLINE_MAX);
+    size_t entries_n =
+        hs_catalog_work(q->services, q->services_n, &(struct hs_tag_keys){0}, entries_max);
+    return entries_n / HS_CATALOG_SCAN_PART + (q->wants_summary ? q->services_n : HS_INSTANCES_MAX);
+}
+
 void commands_hearsay_services(struct call *c)
 {
     struct listing l = commands_listing_of(c);
     struct question q;
     char digest[DIGEST_SIZE];
-    size_t instances_n = 0;
-    if (read_question(&l, &q) == NULL && (q.unless == NULL || !is_known(&l, &q, digest)))
-        for (uint32_t i = 0; i < q.services_n; i++)
-            instances_n += q.services[i]->instances.n;
-    commands_list(c, instances_n, put_services);
+    bool has_work =
+        read_question(&l, &q) == NULL && (q.unless == NULL || !is_known(&l, &q, digest));
+    commands_list(c, has_work ? work_of(&q) : 0, put_services, FROM_CATALOG);
 }

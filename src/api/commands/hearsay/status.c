@@ -187,12 +187,12 @@ void commands_hearsay_status(struct call *c)
     struct status_brief brief;
     bool is_brief = status_brief_read(&l, &brief);
     if (is_brief && c->view->topo->is_fleet && c->a->conf.monitored == NULL)
-        commands_list(c, status_brief_size(&brief, c->view->topo), put_reply);
+        commands_list(c, status_brief_size(&brief, c->view->topo), put_reply, FROM_CATALOG);
     else if (is_brief || c->argc == 2)
         commands_list(c, hs_status_cluster_size(c->a->conf.status, c->view, c->s->info.reactor),
-                      put_reply);
+                      put_reply, FROM_CATALOG);
     else if (c->argc == 3 && commands_arg_is(&c->argv[2], "myself"))
-        commands_list(c, 1, put_reply);
+        commands_list(c, 1, put_reply, FROM_CATALOG);
     else
         commands_sub_syntax(c);
 }

@@ -13,6 +13,7 @@ struct order {
     struct reader to;
     struct hs_zone_memory zone_memory;
     int proto;
+    enum listing_source from;
     uint64_t version; /* set by the renderer: of the snapshot that the text shows */
     size_t argc;
     size_t lengths[]; /* followed by the bytes of the arguments */
@@ -64,7 +65,8 @@ static struct hs_rendered render(void *commands, void *args, struct hs_quota *qu
     struct hs_buffer text = {.quota = quota};
     struct hs_resp_sink out = commands_text_sink(&text, o->proto);
     struct hs_arg *argv = hs_alloc(o->argc * sizeof(*argv));
-    const struct hs_published *view = hs_published_take(a->conf.snapshot, a->conf.render_reader);
+    const struct hs_published *view =
+        hs_published_take(a->conf.snapshot, a->conf.render_reader, o->from == FROM_CATALOG);
     const char *error = HS_RENDER_NO_MEMORY, *at = (const char *)(o->lengths + o->argc);
     if (argv != NULL && view != NULL) {
         for (size_t i = 0; i < o->argc; at += o->lengths[i++])
@@ -197,7 +199,8 @@ struct listing commands_listing_of(struct call *c)
                             c->out};
 }
 
-static struct hs_rendering *start(struct call *c, listing_put *put, size_t *order_n)
+static struct hs_rendering *start(struct call *c, listing_put *put, enum listing_source from,
+                                  size_t *order_n)
 {
     struct reader to = commands_reader(c->s, c->view);
     *order_n = sizeof(struct order) + c->argc * sizeof(size_t);
@@ -208,6 +211,7 @@ static struct hs_rendering *start(struct call *c, listing_put *put, size_t *orde
         return NULL;
     char *at = (char *)(o->lengths + c->argc);
     o->put = put;
+    o->from = from;
     o->to.type = to.type; /* one by one, so that the padding stays zero */
     o->to.tls = to.tls;
     o->to.ipv6 = to.ipv6;
@@ -225,10 +229,11 @@ static struct hs_rendering *start(struct call *c, listing_put *put, size_t *orde
     return x;
 }
 
-void commands_list_later(struct call *c, listing_put *put, listing_send *send)
+void commands_list_later(struct call *c, listing_put *put, enum listing_source from,
+                         listing_send *send)
 {
     struct delivery *d = hs_alloc(sizeof(*d));
-    if (d == NULL || (d->rendering = start(c, put, &d->order_n)) == NULL) {
+    if (d == NULL || (d->rendering = start(c, put, from, &d->order_n)) == NULL) {
         hs_free(d);
         commands_error(c->s, "ERR out of memory");
         return;
@@ -264,10 +269,10 @@ static bool fits(struct call *c, size_t items_n, listing_put *put)
     return commands_reply_fits(c->s, n, limit);
 }
 
-void commands_list(struct call *c, size_t items_n, listing_put *put)
+void commands_list(struct call *c, size_t items_n, listing_put *put, enum listing_source from)
 {
     if (items_n > HS_RENDER_INLINE_MAX) {
-        commands_list_later(c, put, NULL);
+        commands_list_later(c, put, from, NULL);
         return;
     }
     struct listing l = commands_listing_of(c);

@@ -26,10 +26,14 @@ typedef const char *listing_put(const struct listing *l);
 typedef void listing_send(struct session *s, const struct hs_rendered *text, uint64_t version,
                           size_t limit);
 
+/* What a listing reads. The renderer's copy of the snapshot has a catalog only if it is needed. */
+enum listing_source { FROM_NODES, FROM_CATALOG };
+
 /* For a handler that has checked its arguments. items_n counts the members or instances. */
-void commands_list(struct call *c, size_t items_n, listing_put *put);
+void commands_list(struct call *c, size_t items_n, listing_put *put, enum listing_source from);
 /* Has the renderer write the listing, whatever its length. */
-void commands_list_later(struct call *c, listing_put *put, listing_send *send);
+void commands_list_later(struct call *c, listing_put *put, enum listing_source from,
+                         listing_send *send);
 /* The listing of a call, to be written at once. */
 struct listing commands_listing_of(struct call *c);
 

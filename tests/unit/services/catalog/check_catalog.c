@@ -217,6 +217,40 @@ START_TEST(an_instance_is_described_from_a_plain_list_or_from_definitions)
 }
 END_TEST
 
+static size_t work_for(const struct hs_topo *t, const char *tag, size_t enough)
+{
+    struct hs_tag_keys keys = {0};
+    uint32_t n;
+    const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
+    if (tag != NULL)
+        hs_tag_keys_add(&keys, tag, strlen(tag));
+    return hs_catalog_work(all, n, &keys, enough);
+}
+
+START_TEST(the_work_of_a_listing_follows_the_instances_with_its_tag)
+{
+    struct hs_topo *t = successor(NULL);
+    struct hs_tag_keys rare = {0};
+    for (uint32_t i = 0; i < NODES; i++)
+        t->nodes[t->nodes_n++] = member(i, "");
+    for (uint32_t i = 0; i < NODES; i++)
+        define(t, i,
+               i == 7 ? "service=db|id=a|port=1|check=a|service=web|id=b|port=2|tag=rare|check=b|"
+                      : "service=db|id=a|port=1|check=a|service=web|id=b|port=2|tag=usual|check=b|",
+               (const uint16_t[]){0, 0});
+    t = publish(NULL, t);
+    hs_tag_keys_add(&rare, "RARE", 4);
+    ck_assert(hs_service_may_have_tags(hs_catalog_find(t, "web"), &rare));
+    ck_assert(!hs_service_may_have_tags(hs_catalog_find(t, "db"), &rare));
+    ck_assert_uint_eq(work_for(t, NULL, 1000), 2 * (size_t)NODES);
+    ck_assert_uint_eq(work_for(t, NULL, 10), NODES);
+    ck_assert_uint_ge(work_for(t, "usual", 1000), NODES - 1);
+    ck_assert(work_for(t, "rare", 1000) >= 1 && work_for(t, "rare", 1000) <= 4);
+    ck_assert_uint_eq(work_for(t, "none", 1000), 0);
+    hs_topo_destroy(t);
+}
+END_TEST
+
 static const struct {
     const char *name, *nodes;
     bool exists;
@@ -305,6 +339,7 @@ int main(void)
     tcase_add_loop_test(tc, a_standing_follows_from_the_member_and_the_result, 0,
                         sizeof(standings) / sizeof(standings[0]));
     tcase_add_test(tc, an_instance_is_described_from_a_plain_list_or_from_definitions);
+    tcase_add_test(tc, the_work_of_a_listing_follows_the_instances_with_its_tag);
     tcase_add_loop_test(tc, members_are_found_by_name_or_id_and_a_parent_domain_exists, 0,
                         sizeof(lookups) / sizeof(lookups[0]));
     tcase_add_loop_test(tc, a_namesake_is_in_service_and_replaces_a_member_at_its_own_address, 0,

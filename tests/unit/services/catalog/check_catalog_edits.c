@@ -241,7 +241,7 @@ START_TEST(a_clone_is_whole_or_missing_and_outlives_its_original)
     t = publish(t, next);
     for (uint32_t k = 1; copy == NULL; k++) {
         heap.fails_in = k;
-        copy = hs_catalog_clone_topo(t);
+        copy = hs_catalog_clone_topo(t, true);
         ck_assert(heap_has_failed() == (copy == NULL));
     }
     ck_assert_ptr_eq(hs_topo_listing(copy, 0), hs_topo_listing(t, 0));

@@ -58,7 +58,7 @@ START_TEST(a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner)
     t->nodes[1].services = hs_topo_string(t, "web 80 0\n");
     hs_catalog_attach(t);
     ck_assert(hs_catalog_update(&t->catalog, NULL, t, true));
-    const struct hs_published *copy = hs_published_take(fake.snapshot, 0);
+    const struct hs_published *copy = hs_published_take(fake.snapshot, 0, true);
     ck_assert_uint_eq(fake.view.keepers, 1);
     ck_assert_uint_eq(copy->version, fake.view.version);
     ck_assert_pstr_eq(other_in_topo(copy->topo, t), NULL);
@@ -66,6 +66,10 @@ START_TEST(a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner)
     ck_assert_str_eq(hs_topo_services(&copy->topo->nodes[1]), "web 80 0\n");
     ck_assert_ptr_ne(hs_catalog_find(copy->topo, "web"), hs_catalog_find(t, "web"));
     ck_assert_uint_eq(hs_catalog_find(copy->topo, "web")->ready_n, 1);
+    hs_published_drop(copy);
+    copy = hs_published_take(fake.snapshot, 0, false);
+    ck_assert_uint_eq(copy->topo->nodes_n, t->nodes_n);
+    ck_assert_ptr_null(copy->topo->catalog);
     hs_published_drop(copy);
 }
 END_TEST
