@@ -4,6 +4,8 @@
 #include "hearsay/selection.h"
 #include "hearsay/tags.h"
 
+#define FACT_PREFIX "hearsay-"
+
 struct filter filter_of(const struct hs_topo *t, const struct query *q)
 {
     struct filter f = {.topo = t,
@@ -27,8 +29,8 @@ void filter_node_facts(const struct hs_topo *t, uint32_t node, struct node_facts
     const struct hs_topo_node *n = &t->nodes[node];
     out->report = hs_self_report_of(n);
     out->n = 0;
-    add_fact(out, hs_topo_tags(n), "hearsay-release", t->is_fleet ? out->report.release : NULL);
-    add_fact(out, hs_topo_tags(n), "hearsay-zone", n->zone);
+    add_fact(out, hs_topo_tags(n), FACT_PREFIX "release", t->is_fleet ? out->report.release : NULL);
+    add_fact(out, hs_topo_tags(n), FACT_PREFIX "zone", n->zone);
 }
 
 static bool has_meta(const struct hs_topo *t, uint32_t node, const struct hs_tag *wanted)
@@ -36,6 +38,8 @@ static bool has_meta(const struct hs_topo *t, uint32_t node, const struct hs_tag
     struct node_facts facts;
     if (hs_tags_have(hs_topo_tags(&t->nodes[node]), wanted))
         return true;
+    if (strncmp(wanted->key, FACT_PREFIX, strlen(FACT_PREFIX)) != 0)
+        return false;
     filter_node_facts(t, node, &facts);
     for (const struct hs_tag *f = facts.v; f < facts.v + facts.n; f++)
         if (f->key_n == wanted->key_n && memcmp(f->key, wanted->key, f->key_n) == 0)

@@ -254,7 +254,8 @@ bool lists_is_long(const struct query *q, const struct hs_topo *t)
             items_n = tag_lists_work(NULL, &f, HS_RENDER_INLINE_MAX);
         if (q->endpoint == HEALTH_STATE || q->endpoint == CATALOG_NODES ||
             q->endpoint == AGENT_MEMBERS)
-            items_n += t->nodes_n;
+            for (uint32_t i = 0; i < t->nodes_n && items_n <= HS_RENDER_INLINE_MAX; i++)
+                items_n += filter_takes_node(&f, i);
     }
     return items_n > HS_RENDER_INLINE_MAX;
 }
