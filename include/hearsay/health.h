@@ -81,9 +81,10 @@ struct hs_health_facts {
     const struct hs_health_crash *crashes;
     uint32_t crashes_n;
     struct hs_health_threads threads;
-    const char *throttling; /* by a CPU limit; NULL or "" for none */
-    const char *file_loss;  /* a deleted state file that cannot be written; NULL or "" for none */
-    int log_error;          /* the errno of the last write to the log, or 0 */
+    uint64_t refused_clients_n; /* for lack of room, in the last review period */
+    const char *throttling;     /* by a CPU limit; NULL or "" for none */
+    const char *file_loss; /* a deleted state file that cannot be written; NULL or "" for none */
+    int log_error;         /* the errno of the last write to the log, or 0 */
     uint64_t log_lost_n;
     bool has_certificate, has_unfit_certificate;
     bool has_waiting_certificate;     /* a reload has found one that is not valid now */

@@ -181,6 +181,36 @@ class Conditions(Hosts):
         self.assertNotIn("+one-way", node.read_log())
 
 
+class OtherMembers(Hosts):
+    def test_a_failing_instance_is_named_beside_many_failed_members(self):
+        nodes = self.fleet("a" * 14)
+        for service in "web 8080 none", "web 8080 tcp":
+            node = self.start(self.switch.host(), "--service", service)
+        self.wait(lambda: "1 of 2 instances" in problems(nodes[0]).get("instance-fails", ""))
+        self.assertIn("10.0.0.16:6379", problems(nodes[0])["instance-fails"])
+        self.assertEqual(ctl(nodes[0], "status").returncode, 0)
+        for lost in nodes[7:]:
+            lost.process.kill()
+        self.wait(lambda: "more problems" in ctl(nodes[0], "status").stdout)
+        self.assertIn("fails its checks", ctl(nodes[0], "status").stdout)
+        node.call("HEARSAY", "DRAIN")
+        self.wait(lambda: "instance-fails" not in problems(nodes[0]))
+
+    def test_a_full_client_port_and_long_round_trips_travel(self):
+        first, full, _ = nodes = self.fleet("aaa", LossySwitch(0.2, 0, 0))
+        for node in nodes:
+            node.call("CONFIG", "SET", "cluster-node-timeout", 1500)
+
+        def is_reported():
+            ctl(full, "status")
+            text = ctl(first, "status").stdout
+            return "(clients-refused) on 1 member" in text and "(host-latency) on 3 members" in text
+
+        with full.client() as holder:
+            holder.call("CONFIG", "SET", "maxclients", 1)
+            self.wait(is_reported, 60)
+
+
 class KnownCauses(Hosts):
     """Each fault stops inbound connections, as a firewall would."""
     ipv6 = True

@@ -59,7 +59,8 @@ static void print_problem(const struct problem *p, enum colour colour, const cha
 }
 
 /* A guard has much advice, which the check command lists. The summary counts the tolerated members.
- * A CPU limit is always shown, because it may be the cause of all other problems. */
+ * A CPU limit is always shown, because it may be the cause of all other problems. Beyond the limit,
+ * only repeats of a code are hidden, so that many failed members conceal no other fault. */
 static void print_problems(const struct cluster *c, bool all)
 {
     uint32_t shown = 0, more = 0, advice = 0;
@@ -67,9 +68,11 @@ static void print_problems(const struct cluster *c, bool all)
         const struct problem *p = &c->report.problems[i];
         bool is_tolerated = strcmp(p->code, hs_health_code_name(HS_HEALTH_TOLERATED)) == 0;
         bool may_hide = !all && strcmp(p->code, hs_health_code_name(HS_HEALTH_CPU_THROTTLED)) != 0;
+        bool is_repeat = i > 0 && strcmp(p->code, p[-1].code) == 0 &&
+                         strcmp(p->code, hs_health_code_name(HS_HEALTH_MEMBER_PROBLEM)) != 0;
         if (may_hide && p->severity == HS_HEALTH_ADVICE && c->guard.is_present)
             advice++;
-        else if (may_hide && shown++ >= PROBLEMS_SHOWN)
+        else if (may_hide && shown++ >= PROBLEMS_SHOWN && is_repeat)
             more += !is_tolerated;
         else if (is_tolerated)
             print_problem(p, PLAIN, "Notice:");

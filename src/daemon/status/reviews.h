@@ -12,6 +12,7 @@ struct daemon;
 /* The threads' busy times at the last review (saturation.c). */
 struct daemon_loads {
     int64_t read_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
+    uint64_t refused_clients_n;
 };
 
 struct self_report {

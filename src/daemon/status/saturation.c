@@ -1,9 +1,12 @@
-/* saturation.c - finds the threads that have hardly slept since the last review. */
+/* saturation.c - finds what has been at its limit since the last review: threads that have hardly
+ * slept, and a client port without room. */
 #include "daemon_int.h"
 
 #include "hearsay/thread_load.h"
 
-enum { SATURATED_PERCENT = 90 };
+#include <string.h>
+
+enum { SATURATED_PERCENT = 90, COUNTERS_MAX = 128 };
 
 /* Returns 0 unless the thread is saturated. Updates *last_ns. */
 static uint32_t saturation(int64_t *last_ns, int64_t busy_ns, int64_t interval_ns)
@@ -12,6 +15,19 @@ static uint32_t saturation(int64_t *last_ns, int64_t busy_ns, int64_t interval_n
 
     *last_ns = busy_ns;
     return percent < SATURATED_PERCENT ? 0 : (uint32_t)hs_min(percent, 100);
+}
+
+static void review_clients(struct daemon *d)
+{
+    const char *const *names;
+    uint64_t values[COUNTERS_MAX];
+    uint32_t i = 0, n = hs_net_counters(d->net, &names, values, COUNTERS_MAX);
+
+    while (i < n && strcmp(names[i], "clients_refused") != 0)
+        i++;
+    HS_ASSERT(i < n);
+    hs_status_set_refused_clients(d->status, values[i] - d->loads.refused_clients_n);
+    d->loads.refused_clients_n = values[i];
 }
 
 void daemon_saturation_review(struct daemon *d)
@@ -33,4 +49,5 @@ void daemon_saturation_review(struct daemon *d)
         }
     }
     hs_status_set_threads(d->status, &found);
+    review_clients(d);
 }

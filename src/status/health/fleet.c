@@ -7,7 +7,14 @@
 #include "hearsay/buffer.h"
 #include "hearsay/self_report.h"
 
-static void put_examples(struct hs_buffer *out, const struct hs_topo *t,
+void health_group_add(struct hs_census_group *g, uint32_t ix)
+{
+    if (g->members_n < HS_CENSUS_EXAMPLES)
+        g->examples[g->members_n] = (uint16_t)ix;
+    g->members_n++;
+}
+
+void health_put_examples(struct hs_buffer *out, const struct hs_topo *t,
                          const struct hs_census_group *g)
 {
     for (uint32_t i = 0; i < g->members_n && i < HS_CENSUS_EXAMPLES; i++) {
@@ -37,7 +44,7 @@ static void add_problem(struct assessment *a, const struct hs_census_group *g,
 
     hs_buffer_printf(&out, "%s (%s) on %u member%s: ", summary != NULL ? summary : "a problem",
                      g->word, g->members_n, health_plural(g->members_n));
-    put_examples(&out, a->topo, g);
+    health_put_examples(&out, a->topo, g);
     snprintf(remedy, sizeof(remedy), "'hearsayctl status' there has the details%s%s",
              summary != NULL ? ". " : "", summary != NULL ? hs_health_remedy(code) : "");
     health_add_cause(a, HS_HEALTH_MEMBER_PROBLEM, subject, remedy, "%s", text);
@@ -72,8 +79,65 @@ static void judge_agreement(struct assessment *a, const struct hs_census *c,
         smallest = g->members_n <= smallest->members_n ? g : smallest;
     }
     hs_buffer_printf(&out, ". With %s%s: ", smallest->word, unit);
-    put_examples(&out, a->topo, smallest);
+    health_put_examples(&out, a->topo, smallest);
     health_add(a, code, NULL, "the members have different %s: %s", what, text);
+}
+
+/* Equal for equal sets, whichever key comes first. 0 if the member is down or states no keys. */
+static uint64_t key_set_of(const struct hs_topo_node *n)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < HS_KEYS_MAX && n->keys.v[i] != 0; i++)
+        sum += n->keys.v[i];
+    return sum != 0 && hs_self_report_counts(n) ? sum : 0;
+}
+
+/* The Boyer-Moore vote. Without a majority, the result is the set of some member. */
+static uint64_t usual_key_set(const struct hs_topo *t)
+{
+    uint64_t usual = 0, lead_n = 0;
+    for (uint32_t ix = 0; ix < t->nodes_n; ix++) {
+        uint64_t set = key_set_of(&t->nodes[ix]);
+        if (set == 0)
+            continue;
+        usual = lead_n == 0 ? set : usual;
+        lead_n = set == usual ? lead_n + 1 : lead_n - 1;
+    }
+    return usual;
+}
+
+static void judge_keys(struct assessment *a)
+{
+    char text[HS_HEALTH_TEXT_LEN];
+    struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
+    struct hs_census_group odd = {0};
+    uint64_t usual = a->topo->is_fleet ? usual_key_set(a->topo) : 0;
+
+    for (uint32_t ix = 0; usual != 0 && ix < a->topo->nodes_n; ix++) {
+        uint64_t set = key_set_of(&a->topo->nodes[ix]);
+        if (set != 0 && set != usual)
+            health_group_add(&odd, ix);
+    }
+    if (odd.members_n == 0)
+        return;
+    health_put_examples(&out, a->topo, &odd);
+    health_add(a, HS_HEALTH_KEYS_DIFFER, NULL, "the keys of %u member%s differ from the rest: %s",
+               odd.members_n, health_plural(odd.members_n), text);
+}
+
+/* A drain is deliberate, so it is no problem. It is easily forgotten, so the summary names it. */
+void health_put_drains(const struct assessment *a, struct hs_buffer *out)
+{
+    struct hs_census_group drained = {0};
+
+    for (uint32_t ix = 0; a->report->census.drained_n > 0 && ix < a->topo->nodes_n; ix++)
+        if (a->topo->nodes[ix].is_drained && hs_self_report_counts(&a->topo->nodes[ix]))
+            health_group_add(&drained, ix);
+    if (drained.members_n == 0)
+        return;
+    hs_buffer_printf(out, "; %u %s drained: ", drained.members_n,
+                     drained.members_n == 1 ? "is" : "are");
+    health_put_examples(out, a->topo, &drained);
 }
 
 void health_judge_fleet(struct assessment *a)
@@ -85,4 +149,5 @@ void health_judge_fleet(struct assessment *a)
     judge_agreement(a, &c->releases, HS_HEALTH_RELEASES_DIFFER, "releases", "");
     judge_agreement(a, &c->timeouts, HS_HEALTH_SETTINGS_DIFFER, "values of cluster-node-timeout",
                     " ms");
+    judge_keys(a);
 }

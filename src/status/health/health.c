@@ -202,6 +202,18 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         snprintf(text, n, "%s", a->facts->host_summary);
 }
 
+static void extend_summary(const struct assessment *a)
+{
+    char *text = a->report->summary;
+    size_t used = strlen(text);
+    struct hs_buffer out = hs_buffer_fixed(text + used, sizeof(a->report->summary) - used);
+
+    if (!a->topo->is_fleet || !a->topo->has_list || a->report->verdict > HS_HEALTH_DEGRADED)
+        return;
+    health_put_lost_zone(a, &out);
+    health_put_drains(a, &out);
+}
+
 void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *nodes,
                       struct hs_health_report *out)
 {
@@ -227,6 +239,7 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
         out->slots_unavailable = HS_SLOTS - (f->topo->ok && !out->is_stale ? out->slots_served : 0);
     out->verdict = verdict_of(out);
     summarise(&a, out->summary, sizeof(out->summary));
+    extend_summary(&a);
 }
 
 void hs_health_assess_own(const struct hs_health_facts *f, struct hs_health_node *nodes,

@@ -2,6 +2,7 @@
 #ifndef HEALTH_INT_H
 #define HEALTH_INT_H
 
+#include "hearsay/buffer.h"
 #include "hearsay/health.h"
 
 #include <inttypes.h>
@@ -33,6 +34,14 @@ static inline uint32_t health_members(const struct hs_topo *t)
 
 #define health_add(a, ...) hs_health_add((a)->facts, (a)->report, __VA_ARGS__)
 #define health_add_cause(a, ...) hs_health_add_cause((a)->facts, (a)->report, __VA_ARGS__)
+
+/* fleet.c. A group names its first members, and counts all. */
+void health_group_add(struct hs_census_group *g, uint32_t ix);
+void health_put_examples(struct hs_buffer *out, const struct hs_topo *t,
+                         const struct hs_census_group *g);
+/* Append to a summary: the drained members, and a zone in which most members are down. */
+void health_put_drains(const struct assessment *a, struct hs_buffer *out);
+void health_put_lost_zone(const struct assessment *a, struct hs_buffer *out); /* losses.c */
 
 /* nodes.c */
 bool health_is_stale(const struct hs_health_facts *f);

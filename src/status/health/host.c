@@ -48,6 +48,10 @@ static void judge_process(struct assessment *a)
         health_add_cause(a, HS_HEALTH_CALL_FAILS, NULL, remedy_for_error(f->failures[i].error),
                          "this node cannot %s: %s", f->failures[i].task,
                          strerror(f->failures[i].error));
+    if (f->refused_clients_n > 0)
+        health_add(a, HS_HEALTH_CLIENTS_REFUSED, NULL,
+                   "this node has just refused %" PRIu64 " client%s, because it has too many",
+                   f->refused_clients_n, health_plural(f->refused_clients_n));
     if (f->throttling != NULL && f->throttling[0] != '\0')
         health_add(a, HS_HEALTH_CPU_THROTTLED, NULL, "%s", f->throttling);
     if (f->save_error != NULL && f->guards == NULL) /* a guard has its own rule */

@@ -30,3 +30,41 @@ void health_judge_losses(struct assessment *a)
     a->tolerates_losses =
         failed_n + suspected_n <= r->tolerated_max && has_all_services && !may_be_cut_off;
 }
+
+/* A zone with fewer lost members says no more than their own problems. */
+enum { ZONE_LOSSES_MIN = 3 };
+
+static bool is_lost(const struct assessment *a, uint32_t ix)
+{
+    enum hs_health_state state = a->report->nodes[ix].state;
+    return state != HS_HEALTH_NODE_OK && state != HS_HEALTH_NODE_LEFT;
+}
+
+static const char *zone_of(const struct hs_topo_node *n)
+{
+    return n->zone != NULL && !n->has_left && (n->flags & HS_NODE_HANDSHAKE) == 0 ? n->zone : "";
+}
+
+/* Only the zone that has most of the lost members is named. The Boyer-Moore vote finds it. */
+void health_put_lost_zone(const struct assessment *a, struct hs_buffer *out)
+{
+    const struct hs_topo *t = a->topo;
+    const char *zone = "";
+    uint32_t lead_n = 0, all_lost_n = 0, lost_n = 0, members_n = 0;
+
+    for (uint32_t ix = 0; ix < t->nodes_n; ix++) {
+        if (!is_lost(a, ix) || zone_of(&t->nodes[ix])[0] == '\0')
+            continue;
+        zone = lead_n == 0 ? t->nodes[ix].zone : zone;
+        lead_n = strcmp(t->nodes[ix].zone, zone) == 0 ? lead_n + 1 : lead_n - 1;
+        all_lost_n++;
+    }
+    for (uint32_t ix = 0; all_lost_n >= ZONE_LOSSES_MIN && ix < t->nodes_n; ix++) {
+        bool is_inside = strcmp(zone_of(&t->nodes[ix]), zone) == 0;
+        members_n += is_inside;
+        lost_n += is_inside && is_lost(a, ix);
+    }
+    if (lost_n >= ZONE_LOSSES_MIN && 2 * lost_n > members_n && 2 * lost_n > all_lost_n)
+        hs_buffer_printf(out, "; the zone %.64s has lost %u of its %u members", zone, lost_n,
+                         members_n);
+}

@@ -1,13 +1,37 @@
-/* services.c - services that no consumer can reach. */
+/* services.c - services that no consumer can reach, and instances that fail. */
 #include "health_int.h"
+
+static void write_remedy(const struct hs_catalog_service *s, char remedy[HS_HEALTH_REMEDY_LEN])
+{
+    snprintf(remedy, HS_HEALTH_REMEDY_LEN, "'hearsayctl services %s%s' shows the causes",
+             s->name[0] == '-' ? "-- " : "", s->name);
+}
 
 static void add_service_down(struct assessment *a, const struct hs_catalog_service *s)
 {
     char remedy[HS_HEALTH_REMEDY_LEN];
-    snprintf(remedy, sizeof(remedy), "'hearsayctl services %s%s' shows the causes",
-             s->name[0] == '-' ? "-- " : "", s->name);
+    write_remedy(s, remedy);
     health_add_cause(a, HS_HEALTH_SERVICE_DOWN, NULL, remedy,
                      "the service %s has no passing instance (0 of %u)", s->name, s->instances.n);
+}
+
+/* A member that is down has its own problem, and a drain or maintenance is deliberate. */
+static void judge_instances(struct assessment *a, const struct hs_catalog_service *s)
+{
+    char text[HS_HEALTH_TEXT_LEN], remedy[HS_HEALTH_REMEDY_LEN];
+    struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
+    struct hs_census_group members = {0};
+
+    for (const struct hs_instance *in = s->instances.v; in < s->instances.v + s->instances.n; in++)
+        if (in->standing == HS_STANDING_FAILING && hs_services_is_critical(in->result))
+            health_group_add(&members, in->node);
+    if (members.members_n == 0)
+        return;
+    health_put_examples(&out, a->topo, &members);
+    write_remedy(s, remedy);
+    health_add_cause(a, HS_HEALTH_INSTANCE_FAILS, NULL, remedy,
+                     "the service %s fails its checks in %u of %u instances, on %s", s->name,
+                     members.members_n, s->instances.n, text);
 }
 
 void health_judge_services(struct assessment *a)
@@ -34,9 +58,11 @@ void health_judge_services(struct assessment *a)
             t->kept_n, health_plural(t->kept_n));
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
-    for (uint32_t i = 0; t->has_list && i < n && t->catalog->served_n < n; i++)
-        if (hs_catalog_passing(all[i]) == 0)
+    for (uint32_t i = 0; t->has_list && i < n; i++)
+        if (t->catalog->served_n < n && hs_catalog_passing(all[i]) == 0)
             add_service_down(a, all[i]);
+        else if (all[i]->ready_n < all[i]->instances.n)
+            judge_instances(a, all[i]);
     for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)
         health_add_cause(
             a, HS_HEALTH_SERVICE_DOWN, NULL,

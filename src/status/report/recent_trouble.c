@@ -1,6 +1,6 @@
-/* recent_trouble.c - names members that are up now, but keep failing or lose many packets.
+/* recent_trouble.c - names members that are up now, but keep failing or have bad links.
  *
- * Both problems are advice, so they stop no rollout.
+ * These problems are advice, so they stop no rollout.
  */
 #include "report_int.h"
 
@@ -9,10 +9,11 @@
 #include <string.h>
 
 enum {
-    RETURNS_MIN = 3,   /* an upgrade and its rollback can each cause one return */
-    REPEATS_MIN = 10,  /* more than the retransmissions of one short outage */
-    LOSS_PERCENT = 10, /* the promises count a path with more loss as broken */
-    PEERS_MAX = 64,    /* each costs four system calls; a member of a sparse mesh has fewer links */
+    RETURNS_MIN = 3,     /* an upgrade and its rollback can each cause one return */
+    REPEATS_MIN = 10,    /* more than the retransmissions of one short outage */
+    LOSS_PERCENT = 10,   /* the promises count a path with more loss as broken */
+    ROUND_TRIPS_MIN = 4, /* in a node timeout, as the guide to tuning asks */
+    PEERS_MAX = 64, /* each costs four system calls; a member of a sparse mesh has fewer links */
 };
 
 struct trouble {
@@ -50,7 +51,7 @@ static void judge_returns(const struct trouble *t, const struct hs_health_facts 
 
 static void judge_links(const struct hs_health_facts *f, struct hs_health_report *r)
 {
-    uint32_t peers_n = 0;
+    uint32_t peers_n = 0, distant_n = 0;
 
     for (uint32_t ix = 1; ix < f->topo->nodes_n && peers_n < PEERS_MAX; ix++) {
         const struct hs_topo_node *n = &f->topo->nodes[ix];
@@ -59,6 +60,7 @@ static void judge_links(const struct hs_health_facts *f, struct hs_health_report
             continue;
         struct hs_link_facts link = hs_links_read(f->links, n);
         peers_n++;
+        distant_n += (int64_t)link.rtt_us * ROUND_TRIPS_MIN > f->node_timeout_ms * 1000;
         if (link.repeats_n >= REPEATS_MIN && 100 * hs_link_retransmitted(&link) > LOSS_PERCENT)
             hs_health_add(f, r, HS_HEALTH_LOSSY, n,
                           "the links to node " LABEL " lose packets: TCP has recently "
@@ -70,6 +72,10 @@ static void judge_links(const struct hs_health_facts *f, struct hs_health_report
     if (lossy_n > 1 && 2 * lossy_n > peers_n)
         hs_health_add(f, r, HS_HEALTH_HOST_LOSSY, NULL, "%u of this node's %u links lose packets",
                       lossy_n, peers_n);
+    if (distant_n > 1 && 2 * distant_n > peers_n)
+        hs_health_add(f, r, HS_HEALTH_HOST_DISTANT, NULL,
+                      "%u of this node's %u links have a round trip of over %" PRId64 " ms",
+                      distant_n, peers_n, f->node_timeout_ms / ROUND_TRIPS_MIN);
 }
 
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,

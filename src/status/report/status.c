@@ -80,6 +80,7 @@ static void add_reported(struct hs_status *s, struct hs_status_report *h)
     h->facts.join_error = h->reported.join_error;
     h->facts.throttling = h->reported.throttling;
     h->facts.threads = h->reported.threads;
+    h->facts.refused_clients_n = h->reported.refused_clients_n;
     h->facts.reload_error = h->reported.reload.error;
     h->facts.restart_for = h->reported.reload.restart_for;
 }
@@ -164,6 +165,13 @@ void hs_status_set_threads(struct hs_status *s, const struct hs_health_threads *
 {
     hs_lock_take(s->lock);
     s->reported.threads = *threads;
+    hs_lock_release(s->lock);
+}
+
+void hs_status_set_refused_clients(struct hs_status *s, uint64_t n)
+{
+    hs_lock_take(s->lock);
+    s->reported.refused_clients_n = n;
     hs_lock_release(s->lock);
 }
 

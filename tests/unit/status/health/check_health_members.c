@@ -152,6 +152,59 @@ START_TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_joi
 }
 END_TEST
 
+static const struct {
+    uint32_t ok_n, failed_n; /* in the zone c; ten members of the zone a are up */
+    const char *summary;
+} zones[] = {
+    {0, 5, "5 members are down or unreachable; the zone c has lost 5 of its 5 members"},
+    {2, 3, "3 members are down or unreachable; the zone c has lost 3 of its 5 members"},
+    {3, 3, "3 members are down or unreachable"},
+    {0, 2, "2 members are down or unreachable"},
+};
+
+START_TEST(the_summary_names_a_zone_that_has_lost_most_members)
+{
+    struct hs_topo *t = fleet_with(
+        (struct losses){.ok_n = 10 + zones[_i].ok_n, .failed_n = zones[_i].failed_n, .left_n = 4});
+    for (uint32_t ix = 0; ix < t->nodes_n; ix++)
+        t->nodes[ix].zone = ix < 10 ? "a" : "c";
+    ck_assert_str_eq(assess(t, (struct hs_conf_share){0})->summary, zones[_i].summary);
+}
+END_TEST
+
+static struct hs_topo *fleet_with_one_named(void)
+{
+    struct hs_topo *t = fleet_with((struct losses){.ok_n = 5});
+    t->nodes[3].nodename = "db";
+    t->nodes[3].port = 7380;
+    memcpy(t->nodes[3].ip, "10.0.0.3", sizeof("10.0.0.3"));
+    return t;
+}
+
+START_TEST(the_summary_names_a_drained_member_which_is_no_problem)
+{
+    struct hs_topo *t = fleet_with_one_named();
+    t->nodes[3].is_drained = true;
+    const struct hs_health_report *r = assess(t, (struct hs_conf_share){0});
+    ck_assert_str_eq(r->summary,
+                     "all members of the fleet are up; 1 is drained: db at 10.0.0.3:7380");
+    ck_assert_uint_eq(r->problems_n, 0);
+}
+END_TEST
+
+START_TEST(a_member_with_another_set_of_keys_is_named)
+{
+    struct hs_topo *t = fleet_with_one_named();
+    t->nodes[0].keys = t->nodes[1].keys = (struct hs_key_ids){{7, 9}};
+    t->nodes[2].keys = (struct hs_key_ids){{9, 7}};
+    t->nodes[3].keys = (struct hs_key_ids){{7}};
+    const struct hs_health_report *r = assess(t, (struct hs_conf_share){0});
+    ck_assert_uint_eq(r->problems_n, 1);
+    ck_assert_str_eq(r->problems[0].evidence,
+                     "the keys of 1 member differ from the rest: db at 10.0.0.3:7380");
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("health members");
@@ -163,6 +216,10 @@ int main(void)
     tcase_add_loop_test(t, the_restart_of_its_only_peer_is_no_outage_of_a_member, 0, 3);
     tcase_add_loop_test(t, a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join,
                         0, 2);
+    tcase_add_loop_test(t, the_summary_names_a_zone_that_has_lost_most_members, 0,
+                        sizeof(zones) / sizeof(zones[0]));
+    tcase_add_test(t, the_summary_names_a_drained_member_which_is_no_problem);
+    tcase_add_test(t, a_member_with_another_set_of_keys_is_named);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
