@@ -7,9 +7,10 @@ from lib.consul_case import ConsulCase
 
 
 class LargeFleetCase(ConsulCase):
-    def large_fleet(self, peers, services, *load, node_timeout="3s"):
+    def large_fleet(self, peers, services, *load, node_timeout="3s", args=()):
         """Returns the member once it has the list. Its attribute `load` is the load tool."""
-        node = self.agent(1, "--cluster-nodes-max", 16384, "--cluster-node-timeout", node_timeout)
+        node = self.agent(1, "--cluster-nodes-max", 16384, "--cluster-node-timeout", node_timeout,
+                          *args)
         node.load = self.spawn(BENCH, "--mode", "fleet", "--target", f"{node.address}:{node.port}",
                                "--peers", peers, "--services", services, "--instance-tags", 3,
                                "--churn", 100, "--queries", 0, *load,

@@ -28,6 +28,17 @@ class Listings(LargeFleetCase):
         node.load.kill()
         self.assertEqual(node.stop(), 0)
 
+    def test_a_member_without_instances_writes_consul_lists_while_its_reactor_is_busy(self):
+        """Both threads read the snapshot, so each needs a reader of its own."""
+        node = self.large_fleet(PEERS, 2, *LOAD, node_timeout="30s",
+                                args=("--consul-register", "no"))
+        with node.client() as client:
+            for turn in range(20):
+                client.send(encode("HEARSAY", "STATUS", "MYSELF") * 100)
+                self.assertEqual(node.api.get(f"catalog/services?node-meta=turn:{turn}"), {})
+                for _ in range(100):
+                    client.read()
+
     def replies_keep_their_order(self, node):
         commands = ("HEARSAY SERVICES", "HEARSAY MEMBERS", "HEARSAY STATUS", "HEARSAY LINKS",
                     "CLUSTER NODES", "CLUSTER SHARDS")

@@ -17,7 +17,7 @@ static struct hs_consul *create_server(void)
 {
     static const char fields[] = "service=Web\0id=a\0port=1\0tag=v1\0meta.k=v\0tagged.wan=1 b\0"
                                  "check=c\0check=_member:1:a\0member-check=disk";
-    struct hs_snapshot *snapshot = hs_snapshot_create(1, hs_published_destroy);
+    struct hs_snapshot *snapshot = hs_snapshot_create(HS_CONSUL_READERS, hs_published_destroy);
     struct hs_topo *t = view.topo = hs_topo_create(MEMBERS, 0, 0);
     HS_ASSERT(snapshot != NULL && t != NULL && hs_catalog_add_listings(t));
     for (uint32_t i = 0; i < MEMBERS; i++) {

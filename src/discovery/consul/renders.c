@@ -44,9 +44,9 @@ static struct hs_rendered render(void *server, void *args, struct hs_quota *quot
     struct order *o = args;
     struct query q = {.endpoint = o->endpoint, .key = {o->key, o->key + o->key_n}};
     struct tag_memo *memo = q.endpoint == CATALOG_SERVICES ? memo_of(s, o) : NULL;
-    const struct hs_published *view =
-        hs_published_keep(hs_published_begin(s->snapshot, s->node.render_reader));
-    hs_snapshot_end(s->snapshot, s->node.render_reader);
+    uint32_t reader = s->reader + 1;
+    const struct hs_published *view = hs_published_keep(hs_published_begin(s->snapshot, reader));
+    hs_snapshot_end(s->snapshot, reader);
     if (needs_copy(&q, view->topo, memo))
         view = hs_published_detach(view);
     struct hs_rendered text = {.error = view == NULL ? HS_RENDER_NO_MEMORY : HS_CATALOG_NO_LIST};

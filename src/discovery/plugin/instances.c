@@ -85,9 +85,9 @@ static int build(struct hs_server *s, const struct hs_conf_services *services)
                               first.why);
     s->has_instances = hs_checks_resume(discovery.checks, s->conf->restart_grace_ms);
     if (discovery.consul != NULL)
-        hs_consul_attach(discovery.consul,
-                         &(struct hs_consul_node){hs_checks_registry(discovery.checks),
-                                                  first.number, drain, s, hs_server_readers(s, 1)});
+        hs_consul_attach(
+            discovery.consul,
+            &(struct hs_consul_node){hs_checks_registry(discovery.checks), first.number, drain, s});
     return HS_EXIT_OK;
 }
 

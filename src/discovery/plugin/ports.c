@@ -108,8 +108,8 @@ static int listen_consul(struct hs_server *s)
     const struct hs_conf *c = s->conf;
     if (c->consul_port == 0)
         return HS_EXIT_OK;
-    discovery.consul =
-        hs_consul_create(s->snapshot, hs_server_readers(s, 1), consul_connections(s));
+    discovery.consul = hs_consul_create(s->snapshot, hs_server_readers(s, HS_CONSUL_READERS),
+                                        consul_connections(s));
     if (discovery.consul == NULL)
         return hs_server_fail(s, HS_EXIT_REFUSED,
                               "Not enough memory or open files for consul-port.");

@@ -37,10 +37,12 @@ struct hs_consul_node {
     uint64_t first_change;        /* the server lists nothing until the snapshot has this change */
     bool (*drain)(void *ctx, bool is_drained); /* false if the order cannot be given */
     void *ctx;
-    uint32_t render_reader; /* the snapshot reader of the thread that renders long lists */
 };
 
-/* `snapshot` holds a struct hs_published whose catalog has names. NULL: no memory or descriptor. */
+enum { HS_CONSUL_READERS = 2 }; /* the server's thread, and the thread that renders long lists */
+
+/* `snapshot` holds a struct hs_published whose catalog has names. `reader` is the first of the
+ * server's readers. NULL: no memory or descriptor. */
 struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader,
                                    uint32_t connections_max);
 void hs_consul_destroy(struct hs_consul *s);
