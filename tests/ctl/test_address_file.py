@@ -1,61 +1,46 @@
 #!/usr/bin/python3
 # test: group=waiting load=20 jobs=quick
+# may skip: this user may not have a mount namespace
 """Which node hearsayctl asks if neither an option nor the environment names one."""
 import json
-import socket
 import subprocess
 
 import lib
-from rig import ENV
+from lib.daemon import with_mounts
+from rig import ENV, CtlCase
 
 
-def ctl(*words, **variables):
-    return subprocess.run([lib.CTL, "--json", *words], env={**ENV, **variables}, text=True,
-                          capture_output=True, timeout=60, check=False)
+class AddressFile(CtlCase):
+    def run_with(self, text, *words, **variables):
+        """hearsayctl gets an /etc of its own, in which the address file has this text."""
+        etc = self.directory()
+        (etc / "hearsay").mkdir()
+        if text is not None:
+            (etc / "hearsay/address").write_bytes(text)
+        program = with_mounts(f"mount --bind {etc} /etc")
+        if program is None:
+            self.skipTest("this user may not have a mount namespace")
+        return json.loads(subprocess.run(
+            [*program[:-1], lib.CTL, "--json", "config", "get", "port", *map(str, words)],
+            env={**ENV, **variables}, capture_output=True, timeout=60, check=False).stdout)
 
+    def test_the_file_names_the_node_however_it_was_saved(self):
+        node = self.node()
+        for encoding, end in ("utf-8", ""), ("utf-8-sig", " \n"), ("utf-16", "\r\n"):
+            text = f"127.0.0.1:{node.port}{end}".encode(encoding)
+            self.assertEqual(self.run_with(text)["settings"], {"port": str(node.port)})
 
-def is_free(port):
-    with socket.socket() as sock:
-        return sock.connect_ex(("127.0.0.1", port)) != 0
+    def test_an_option_or_the_environment_overrides_the_file(self):
+        node = self.node()
+        for got in (self.run_with(b"no:such:host", "-p", node.port),
+                    self.run_with(b"no:such:host", HEARSAY_ADDR=node.address)):
+            self.assertEqual(got["settings"], {"port": str(node.port)})
 
-
-class DefaultPort(lib.Case):
-    def setUp(self):
-        """The kernel closes the io_uring sockets of a killed server a little later."""
-        super().setUp()
-        self.wait(lambda: is_free(6379) and is_free(7380))
-
-    def server(self, port, program, *args):
-        server = self.keep(lib.Server(port=port))
-        server.args = [program, "--port", port, "--bind", "127.0.0.1", "--dir", server.dir, *args]
-        server.password = "secret" if "--requirepass" in args else None
-        return server.start()
-
-    def assert_asks(self, port, **variables):
-        done = ctl("config", "get", "port", **variables)
-        self.assertEqual(json.loads(done.stdout)["settings"], {"port": str(port)})
-
-    def test_a_fleet_member_is_found_alone_and_beside_redis(self):
-        self.server(7380, lib.HEARSAYD, "--fleet", "prod", "--requirepass", "secret")
-        self.assert_asks(7380, REDISCLI_AUTH="secret")
-        redis = self.server(6379, "redis-server")
-        self.assert_asks(7380, REDISCLI_AUTH="secret")
-        self.assertNotIn("cmdstat_auth", redis.call("INFO", "commandstats"))
-
-    def test_a_hearsayd_on_6379_comes_first_even_if_it_refuses_the_login(self):
-        self.server(7380, lib.HEARSAYD, "--fleet", "prod")
-        self.server(6379, lib.HEARSAYD, "--requirepass", "secret")
-        self.assert_asks(6379, REDISCLI_AUTH="secret")
-        self.assertIn("6379 requires a password", ctl("status").stdout)
-
-    def test_a_named_node_is_never_replaced(self):
-        self.server(7380, lib.HEARSAYD, "--fleet", "prod")
-        for done in (ctl("-p", "6379", "status"), ctl("-h", "127.0.0.1", "status"),
-                     ctl("status", HEARSAY_ADDR="127.0.0.1")):
-            self.assertIn("cannot connect to 127.0.0.1:6379", done.stdout)
-
-    def test_the_error_names_both_ports(self):
-        self.assertRegex(ctl("status").stdout, "127.0.0.1:6379.*127.0.0.1:7380")
+    def test_an_error_names_the_only_address_that_was_tried(self):
+        self.assertRegex(self.run_with(None)["error"], r"^cannot connect to 127.0.0.1:6379[^;]*$")
+        self.assertRegex(self.run_with(b"127.0.0.1:7380")["error"],
+                         r"^cannot connect to 127.0.0.1:7380[^;]*$")
+        self.assertIn("/etc/hearsay/address", self.run_with(b"127.0.0.1:99999")["error"])
 
 
 if __name__ == "__main__":

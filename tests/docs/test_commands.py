@@ -75,7 +75,7 @@ def on_the_tutorials_fleet(text):
 def on_one_member(lines, text):
     """The page's commands run beside a member with the port 7380 and these directives."""
     return ON_PATH + shell(
-        f"cat > fleet.conf <<EOF\n{lines}EOF\n"
+        f"export HEARSAY_ADDR=127.0.0.1:7380\ncat > fleet.conf <<EOF\n{lines}EOF\n"
         "hearsayd fleet.conf --fleet prod --port 7380 --bind 127.0.0.1 --pidfile pid"
         " --daemonize yes") + text + shell("kill $(cat pid) $(jobs -p)")
 

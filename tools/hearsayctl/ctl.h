@@ -20,7 +20,6 @@ struct options {
     struct hs_remote_conf remote;            /* without host and port */
     struct entry_point entries[ENTRIES_MAX]; /* the first that accepts a connection is used */
     uint32_t entries_n;
-    bool is_unaddressed; /* neither an option nor the environment names a node */
     struct hs_remote_tls_conf tls;
     const char *user, *password;
     const char *node, *to;         /* the NODE argument, and --to */
@@ -42,12 +41,11 @@ void options_parse(struct options *o, int argc, char **argv);
  */
 const char *options_connection(void);
 
+#define ADDRESS_FILE "/etc/hearsay/address"
+
 /* entry.c. Sets the entries, and the credentials and TLS that a URL implies. hosts is NULL and
  * port is 0 if the command line has none. */
 void entry_choose(struct options *o, const char *hosts, uint16_t port);
-/* For options without an address. A fleet's member usually has port 7380, because Redis may have
- * port 6379. A hearsayd that answers on port 6379 comes first. */
-void entry_find_local(struct options *o);
 /* "HOST PORT" as one text if the second word is a port, otherwise NULL. */
 const char *entry_join_port(const char *host, const char *word, char out[HS_PASSWORD_LEN]);
 

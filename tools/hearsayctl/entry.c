@@ -1,10 +1,18 @@
-/* entry.c - which node to ask and how to log in, from the command line and the environment. */
+/* entry.c - which node to ask and how to log in, from the command line, the environment and the
+ * host's address file.
+ *
+ * The choice never depends on which ports answer. A command would otherwise reach a Redis server on
+ * the same host whenever the member restarts.
+ */
 #include "ctl.h"
+
+#include "hearsay/text_file.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-enum { DEFAULT_PORT = 6379, FLEET_PORT = 7380 };
+enum { DEFAULT_PORT = 6379, ADDRESS_FILE_MAX = 4096 };
 
 static const char *variable(const char *name)
 {
@@ -36,9 +44,10 @@ static void take_url(struct options *o, const struct hs_endpoint *e)
 }
 
 /* -p overrides the environment's port, but must not contradict a port in -h. */
-static void take_list(struct options *o, const char *list, uint16_t port, bool is_option)
+static void take_list(struct options *o, const char *source, const char *list, uint16_t port)
 {
-    const char *source = is_option ? "--host" : "HEARSAY_ADDR", *rest = list;
+    const char *rest = list;
+    bool is_option = source[0] == '-';
     char shown[HS_ENDPOINT_TEXT_LEN];
     struct hs_endpoint e;
     do {
@@ -57,48 +66,31 @@ static void take_list(struct options *o, const char *list, uint16_t port, bool i
     } while (*rest != '\0');
 }
 
+/* The first line of the file, or this host without the file. */
+static void take_address_file(struct options *o)
+{
+    struct hs_buffer text = {0};
+    int err = hs_text_file_read(ADDRESS_FILE, ADDRESS_FILE_MAX, &text);
+    if (err != 0 && access(ADDRESS_FILE, F_OK) == 0)
+        die(EXIT_CANNOT_ASK, "cannot read " ADDRESS_FILE ": %s. Name the node with -p",
+            strerror(-err));
+    if (text.n > 0)
+        text.p[strcspn(text.p, "\r\n")] = '\0';
+    take_list(o, ADDRESS_FILE, text.n > 0 ? text.p : "127.0.0.1", 0);
+    hs_buffer_free(&text);
+}
+
 void entry_choose(struct options *o, const char *hosts, uint16_t port)
 {
     const char *from_environment = o->remote.socket_path == NULL ? variable("HEARSAY_ADDR") : NULL;
     if (hosts != NULL)
-        take_list(o, hosts, port, true);
+        take_list(o, "--host", hosts, port);
+    else if (from_environment != NULL)
+        take_list(o, "HEARSAY_ADDR", from_environment, port);
+    else if (port != 0 || o->remote.socket_path != NULL)
+        take_list(o, "--port", "127.0.0.1", port);
     else
-        take_list(o, from_environment != NULL ? from_environment : "127.0.0.1", port, false);
-    o->is_unaddressed =
-        hosts == NULL && port == 0 && from_environment == NULL && o->remote.socket_path == NULL;
+        take_address_file(o);
     if (o->password == NULL)
         o->password = variable("REDISCLI_AUTH");
-}
-
-static bool accepts(const struct options *o, const struct entry_point *e)
-{
-    struct server s;
-    if (server_connect(&s, o, e) != 0)
-        return false;
-    server_close(&s);
-    return true;
-}
-
-/* hearsayd checks the number of arguments before the login, so no other server gets a password. */
-static bool lacks_hearsayd(const struct options *o, const struct entry_point *e)
-{
-    struct server s;
-    struct hs_reply reply;
-    if (server_connect(&s, o, e) != 0)
-        return true;
-    bool is_other = HS_REMOTE_CALL(&s.remote, &reply, "HEARSAY") == 0 &&
-                    (reply_is_unknown_command(&reply) || hs_reply_starts(&reply, "NOAUTH"));
-    server_close(&s);
-    return is_other;
-}
-
-void entry_find_local(struct options *o)
-{
-    struct entry_point fleet = o->entries[0];
-    fleet.port = FLEET_PORT;
-    bool has_member = accepts(o, &fleet);
-    if (has_member && lacks_hearsayd(o, &o->entries[0]))
-        o->entries[0] = fleet;
-    else if (!has_member && !accepts(o, &o->entries[0]))
-        o->entries[o->entries_n++] = fleet; /* a command may wait for the start of either node */
 }

@@ -16,8 +16,8 @@ static const char about_duration[] = "DURATION has a unit, as in 90s, 1.5h or 1h
 static const char connection_options[] =
     "  -h, --host HOST          Address of the node: HOST, HOST:PORT, a redis or rediss URL, or a\n"
     "                           list to try in turn (default $HEARSAY_ADDR, or 127.0.0.1).\n"
-    "  -p, --port PORT          Client port of the node (default 6379). Without any address, a\n"
-    "                           hearsayd on 6379 is asked, or else the fleet member on 7380.\n"
+    "  -p, --port PORT          Client port of the node (default 6379). Without -h, -p, -s\n"
+    "                           and $HEARSAY_ADDR, the file " ADDRESS_FILE " names the node.\n"
     "  -u, --uri URL            The same as --host.\n"
     "  -s, --socket FILE        Unix socket, instead of host and port.\n"
     "  -a, --pass PASSWORD      Password. The variable REDISCLI_AUTH is safer.\n"

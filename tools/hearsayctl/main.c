@@ -1,5 +1,5 @@
 /* main.c - hearsayctl, the command-line tool for operators. */
-#include "membership.h"
+#include "ctl.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -14,8 +14,6 @@ int main(int argc, char **argv)
     options_parse(&o, argc, hs_arguments_copy(argc, argv));
     if (o.use_tls && (o.remote.tls = hs_remote_tls_create(&o.tls, why, sizeof(why))) == NULL)
         die(EXIT_CANNOT_ASK, "%s", why);
-    if (o.is_unaddressed && o.command->run != run_keygen)
-        entry_find_local(&o);
     if (o.watch)
         watch_repeat(&o);
     enum exit_status status = o.command->run(&o);

@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define FLEET_HINT "A fleet member usually has port 7380. The file " ADDRESS_FILE " sets a default."
+
 enum { ERROR_LEN = 1024, RELEASE_LEN = 64 };
 
 static void require_reply(const struct server *s, int err)
@@ -70,7 +72,9 @@ static void connect_to_entry(struct server *s, const struct options *o)
                  s->remote.error);
     }
     die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
-        err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR." : "");
+        err == -ECONNREFUSED
+            ? ". Name a running node with -h and -p, or in HEARSAY_ADDR. " FLEET_HINT
+            : "");
 }
 
 /* Redis's own words for this fill a screen. */
@@ -188,7 +192,8 @@ void server_require_success(struct server *s, const struct hs_reply *reply)
         return;
     if (hs_reply_starts(reply, "ERR unknown command"))
         die(EXIT_CANNOT_ASK,
-            "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd node.",
+            "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd "
+            "node. " FLEET_HINT,
             s->address);
     reply_copy(reply, error, sizeof(error));
     const char *why = error + (hs_reply_starts(reply, "ERR ") ? strlen("ERR ") : 0);

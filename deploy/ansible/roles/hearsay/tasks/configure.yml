@@ -64,6 +64,13 @@
     mode: "0750"
   when: hearsay_instance | length > 0
 
+- name: hearsayctl finds the member without a port
+  ansible.builtin.copy:
+    content: "127.0.0.1:{{ hearsay_port }}\n"
+    dest: /etc/hearsay/address
+    mode: "0644"
+  when: hearsay_instance == 'fleet'
+
 - name: The configuration is in place, if hearsayd takes it
   ansible.builtin.template:
     src: hearsay.conf.j2
