@@ -154,7 +154,7 @@ class Member(typing.NamedTuple):
             return read_reply(s.makefile("rb"))
 
     def subject(self, prefix: str) -> dict[str, str]:
-        """A passing instance. Members come and go, so each pass chooses anew."""
+        """Finds a passing instance. Call it for each pass, because its member may have left."""
         for k in range(100):
             for entry in self.call(f"HEARSAY SERVICES {prefix}-{k} STATE passing"):
                 found = dict(zip(entry[::2], entry[1::2]))
