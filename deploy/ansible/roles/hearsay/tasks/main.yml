@@ -21,10 +21,18 @@
   failed_when: hearsay_other.stat.exists and not hearsay_other.stat.islnk
 
 # The host would get a second member, and its programs would still use the first member.
-- name: The unit hearsayd runs no member, or else leave hearsay_instance empty for this fleet
-  ansible.builtin.shell: >-
-    ! { systemctl -q is-enabled hearsayd && grep -q '^fleet ' /etc/hearsay/hearsay.conf; }
-  when: hearsay_instance | length > 0
+- name: No other unit runs a member of this fleet, or else keep this host's hearsay_instance
+  ansible.builtin.shell: |
+    for file in /etc/hearsay/*.conf; do
+        instance=$(basename "$file" .conf)
+        unit=$([ "$instance" = hearsay ] && echo hearsayd || echo "hearsayd@$instance")
+        if [ "$file" != {{ hearsay_conf_file | quote }} ] && systemctl -q is-enabled "$unit" &&
+            tr -d '"' <"$file" | grep -qxF {{ ('fleet ' ~ hearsay_fleet) | quote }}; then
+            echo "$unit is a member of this fleet already" >&2
+            exit 1
+        fi
+    done
+  when: hearsay_fleet | length > 0
   changed_when: false
   check_mode: false
 
