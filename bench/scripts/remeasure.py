@@ -40,7 +40,7 @@ TABLES = {
     "backends": script(4, "backends.py"),
     "servers": script(19, "bench.py", "report"),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (
-        ("agents", 1), ("guards", 5), ("consul", 9), ("crowd", 8))},
+        ("agents", 1), ("guards", 9), ("consul", 9), ("crowd", 8))},
     "simulated-zone": script(10, "lost_zone.py", 5000),
     "simulated-clusters": script(3, "scale.py", "sim", 100, 300, 1000),
     "simulated-fleets": script(4, "simulated.py", 100, 500, 2000),

@@ -85,11 +85,21 @@ def crowd(options: argparse.Namespace) -> str:
 
 
 def guards(server: str) -> Figures:
-    run = functools.partial(output, "tests/guard/figures.py", "killed", HS_REDIS_SERVER=server)
-    alone, guarded = run(HS_GUARDS="0", HS_RUNS="1"), run(HS_RUNS="10")
-    return {"Without guards, s": number_after("median", alone),
+    def run(figure: str, runs: int, **variables: str) -> str:
+        return output("tests/guard/figures.py", figure, HS_REDIS_SERVER=server, HS_RUNS=str(runs),
+                      **variables)
+
+    def median(figure: str, runs: int, **variables: str) -> float:
+        return number_after("median", run(figure, runs, **variables))
+
+    guarded = run("killed", 10)
+    return {"Without guards, s": median("killed", 1, HS_GUARDS="0"),
             "Three guards, median of ten, s": number_after("median", guarded),
-            "Three guards, worst of ten, s": number_after("worst", guarded)}
+            "Three guards, worst of ten, s": number_after("worst", guarded),
+            "With a grace of 0, median of five, s": median("killed", 5, HS_GUARD_GRACE="0"),
+            "With persistence, one run, s": median("durable", 1),
+            "With persistence and a grace of 0, median of five, s":
+                median("durable", 5, HS_GUARD_GRACE="0")}
 
 
 def agents(server: str) -> Figures:

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""How soon a dead master without persistence is replaced, with the servers' default node timeout.
+"""How soon a dead master is replaced, with the servers' default node timeout.
 
-    figures.py [SERVER...] [killed] [restarted] [no-password] [5-of-12] [13-of-40]
+    figures.py [SERVER...] [killed] [durable] [restarted] [no-password] [5-of-12] [13-of-40]
 
 SERVER is a redis-server or valkey-server (default: Debian's). Each time runs from the signal to
 the first write that another server of the shard acknowledges. `killed` takes about 20 s for each
 server. HS_GUARDS=0 measures the servers alone, which takes about 20 s for each run; HS_RUNS sets
-the number of runs (10). HS_GUARD_MODE=member measures member guards.
+the number of runs (10). HS_GUARD_MODE=member measures member guards. Only the masters of `durable`
+have persistence, so only they get the grace, which HS_GUARD_GRACE sets in ms.
 """
 import datetime
 import os
@@ -47,12 +48,13 @@ def show(what: str, seconds: typing.Sequence[float], more: str = "") -> None:
           f"  {more}", flush=True)
 
 
-def one_by_one(restart: bool) -> typing.Tuple[typing.List[float], typing.List[float], int]:
+def one_by_one(restart: bool, conf: typing.Optional[Conf] = None
+               ) -> typing.Tuple[typing.List[float], typing.List[float], int]:
     """Kills one master after the other. Returns how soon each shard took writes, how soon each
     replica got its order, and the lost writes beyond the last one before each crash."""
     took, told, lost = [], [], 0
     with Run() as run:
-        cluster = Guarded(run, shards=SHARDS, timeout_ms=TIMEOUT_MS).start()
+        cluster = Guarded(run, shards=SHARDS, timeout_ms=TIMEOUT_MS, conf=conf).start()
         for server, replica in zip(cluster.masters[:RUNS], cluster.replicas):
             writers = Writers(cluster, [server.shard], pace_s=0.001)
             since, wall = server.die(), time.time()
@@ -80,6 +82,11 @@ def killed() -> None:
     show(f"a master is killed, {len(took)} runs", took)
     if told:
         show("    its replica gets the order after", told)
+
+
+def durable() -> None:
+    took, _, _ = one_by_one(restart=False, conf=guarded.DURABLE)
+    show(f"a master with persistence is killed, {len(took)} runs", took)
 
 
 def restarted() -> None:
@@ -121,7 +128,7 @@ def together(dead: int, shards: int) -> None:
 
 
 FIGURES: typing.Dict[str, typing.Callable[[], None]] = {
-    "killed": killed, "restarted": restarted, "no-password": no_password,
+    "killed": killed, "durable": durable, "restarted": restarted, "no-password": no_password,
     "5-of-12": lambda: together(5, 12), "13-of-40": lambda: together(13, 40)}
 
 
