@@ -58,6 +58,7 @@ struct hs_health_guards {
 struct hs_health_threads {
     uint32_t owner_percent;
     uint32_t reactors_n, saturated_n, busiest, busiest_percent;
+    uint32_t running_percent; /* of one core, for the whole process */
     bool is_inline;
 };
 
@@ -82,6 +83,7 @@ struct hs_health_facts {
     uint32_t crashes_n;
     struct hs_health_threads threads;
     uint64_t refused_clients_n; /* for lack of room, in the last review period */
+    int dial_error;             /* an errno if this member cannot connect to others; else 0 */
     const char *throttling;     /* by a CPU limit; NULL or "" for none */
     const char *file_loss; /* a deleted state file that cannot be written; NULL or "" for none */
     int log_error;         /* the errno of the last write to the log, or 0 */

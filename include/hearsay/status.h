@@ -45,12 +45,14 @@ struct hs_status_reported {
     struct hs_health_threads threads;
     struct hs_status_reload reload;
     uint64_t refused_clients_n;
+    int dial_error;
 };
 
 void hs_status_set_join_error(struct hs_status *s, const char *text);
 void hs_status_set_throttling(struct hs_status *s, const char *text);
 void hs_status_set_threads(struct hs_status *s, const struct hs_health_threads *threads);
 void hs_status_set_refused_clients(struct hs_status *s, uint64_t n);
+void hs_status_set_dial_error(struct hs_status *s, int error);
 void hs_status_set_reload(struct hs_status *s, const struct hs_status_reload *outcome);
 
 /* ---- the report ---- */

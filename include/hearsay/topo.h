@@ -120,6 +120,7 @@ struct hs_topo_node {
     bool is_unstable; /* a fleet member that is held down because it keeps failing; implies pfail */
     bool is_throttled;  /* a fleet member whose changes wait for its fleet-change-rate */
     bool is_restarting; /* a fleet member within the grace of a planned restart */
+    uint8_t crashes_n;  /* a new process has replaced a fleet member before any verdict; wraps */
     struct hs_key_ids keys;
     int64_t steady_ms; /* Unix ms before which an unstable member does not return, by its clock */
 };

@@ -47,6 +47,15 @@ class RecentTrouble(FleetCase):
         self.wait(lambda: status(node)[0] == 0)  # a new fleet needs a few seconds for its list
         self.assertEqual(named(node, "member-flapping"), [crashing_id])
 
+    def test_crashes_that_are_too_short_for_a_verdict_count_too(self):
+        node, crashing = self.cluster(2, "--fleet", "advice", "--cluster-node-timeout", 60000)
+        for _ in range(3):
+            self.assertEqual(named(node, "member-flapping"), [])
+            crashing.stop(signal.SIGKILL)
+            self.settle([node, crashing.start()])
+        self.wait(lambda: named(node, "member-flapping") == [my_id(crashing)])
+        self.assertNotIn("+fail", events(node))
+
     def test_planned_restarts_and_leaves_are_no_trouble(self):
         node, other = self.cluster(2, "--fleet", "advice")
         for how in 3 * [signal.SIGUSR2, signal.SIGTERM]:

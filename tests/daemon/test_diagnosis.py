@@ -2,6 +2,7 @@
 # test: group=waiting load=30 jobs=rest,asan-nightly,tsan-nightly
 """`why` and `status` name the cause of a fault between hosts."""
 import json
+import re
 import signal
 import subprocess
 import threading
@@ -34,9 +35,9 @@ def page(node, path):
         return get(f"http://127.0.0.1:{HTTP_PORT}/{path}")
 
 
-def firewall(host, rule):
-    host.run("nft", "-f", "-", text="flush ruleset\ntable inet test { chain input { "
-             f"type filter hook input priority 0; iifname eth0 {rule}; }}; }}")
+def firewall(host, rule, hook="input"):
+    host.run("nft", "-f", "-", text="flush ruleset\ntable inet test { chain rules { "
+             f"type filter hook {hook} priority 0; {hook[0]}ifname eth0 {rule}; }}; }}")
 
 
 class Hosts(DiscoveryCase):
@@ -118,14 +119,18 @@ class Conditions(Hosts):
         self.assertEqual(ctl(old[0], "why", my_id(node)).returncode, 0)
         self.wait(lambda: "bus-unreached" not in problems(node))
 
-    def test_a_port_that_closes_later_is_reported_on_every_member(self):
-        closed, first, _ = self.fleet("aab")  # the seed has accepted connections
+    def test_a_firewall_that_closes_later_is_reported_on_every_member(self):
+        closed, first, mute, *_ = self.fleet("aabbb")  # the seed has accepted connections
         firewall(closed.place, "tcp dport 16379 tcp flags syn drop")
-        self.wait(lambda: "bus port cannot be reached" in problems(first).get("member-problem", ""),
-                  120)
+        firewall(mute.place, "tcp flags & (syn | ack) == syn drop", "output")
+        for code, host in ("bus-unreached", 1), ("dials-fail", 3):
+            report = re.compile(rf"\({code}\) on 1 member: \S+ at 10\.0\.0\.{host}:")
+            self.wait(lambda report=report: report.search(ctl(first, "status").stdout), 120)
         self.assertEqual(list(problems(first)), ["member-problem"])
         self.assertIn("bus-unreached", problems(closed))
-        self.assertEqual(len(first.call("HEARSAY", "MEMBERS", "STATE", "ok")), 3)
+        self.assertEqual(len(first.call("HEARSAY", "MEMBERS", "STATE", "ok")), 5)
+        firewall(mute.place, "accept")
+        self.wait(lambda: "dials-fail" not in problems(mute))
 
     def test_systemd_shows_the_reason_of_status(self):
         node = self.node("--fleet", "prod", "--join", "127.0.0.1:1")
@@ -195,6 +200,13 @@ class OtherMembers(Hosts):
         self.assertIn("fails its checks", ctl(nodes[0], "status").stdout)
         node.call("HEARSAY", "DRAIN")
         self.wait(lambda: "instance-fails" not in problems(nodes[0]))
+
+    def test_inbound_loss_is_found_on_busy_links(self):
+        *others, lossy = self.fleet("aaaa")
+        firewall(lossy.place, "numgen random mod 4 == 0 drop")
+        publish = lib.every(0.02, lambda: [n.call("PUBLISH", "c", "x") for n in (*others, lossy)])
+        self.wait(lambda: (publish(), "host-lossy" in problems(lossy))[1], 60)
+        self.assertNotIn("host-lossy", problems(others[0]))
 
     def test_a_full_client_port_and_long_round_trips_travel(self):
         first, full, _ = nodes = self.fleet("aaa", LossySwitch(0.2, 0, 0))

@@ -11,7 +11,7 @@ struct daemon;
 
 /* The threads' busy times at the last review (saturation.c). */
 struct daemon_loads {
-    int64_t read_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
+    int64_t read_ns, running_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
     uint64_t refused_clients_n;
 };
 
@@ -21,10 +21,14 @@ struct self_report {
     uint32_t orders_n;
 };
 
+enum { KNOCK_FAILURES_MAX = 3 };
+
 struct knock {
     bool is_open;
-    int fd;
-    int64_t due_ms;
+    int fd, error; /* of connect(); the descriptor is -1 if the knock has failed at once */
+    int64_t due_ms, round_ms; /* the next step, and the next knock at the ring's next member */
+    uint32_t failures_n;      /* in a row, up to the maximum */
+    struct hs_node_id tried[KNOCK_FAILURES_MAX - 1]; /* the latest members, the newest first */
 };
 
 /* self_report.c. The first completes d->boot. */

@@ -5,6 +5,7 @@
 #include "hearsay/thread_load.h"
 
 #include <string.h>
+#include <time.h>
 
 enum { SATURATED_PERCENT = 90, COUNTERS_MAX = 128 };
 
@@ -15,6 +16,17 @@ static uint32_t saturation(int64_t *last_ns, int64_t busy_ns, int64_t interval_n
 
     *last_ns = busy_ns;
     return percent < SATURATED_PERCENT ? 0 : (uint32_t)hs_min(percent, 100);
+}
+
+static uint32_t running_percent(int64_t *last_ns, int64_t interval_ns)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
+    int64_t ns = now.tv_sec * INT64_C(1000000000) + now.tv_nsec - *last_ns;
+
+    *last_ns += ns;
+    return (uint32_t)(100 * ns / interval_ns);
 }
 
 static void review_clients(struct daemon *d)
@@ -39,6 +51,7 @@ void daemon_saturation_review(struct daemon *d)
     int64_t interval_ns = hs_max(hs_clock_ns() - last->read_ns, 1);
 
     last->read_ns += interval_ns;
+    found.running_percent = running_percent(&last->running_ns, interval_ns);
     found.owner_percent = saturation(&last->owner_ns, hs_thread_busy_ns(d->owner_tid), interval_ns);
     for (uint32_t r = 0; r < found.reactors_n; r++) {
         uint32_t percent = saturation(&last->reactors_ns[r], loads[r].busy_ns, interval_ns);

@@ -12,11 +12,12 @@ static bool is_same(const struct hs_topo_node *a, const struct hs_topo_node *b)
     return a->flags == b->flags && hs_topo_member_state(a) == hs_topo_member_state(b) &&
            a->is_kept == b->is_kept && a->is_unstable == b->is_unstable &&
            a->is_throttled == b->is_throttled && a->is_drained == b->is_drained &&
-           a->is_restarting == b->is_restarting && a->port == b->port && a->cport == b->cport &&
-           a->config_epoch == b->config_epoch && a->fail_ms == b->fail_ms &&
-           a->pfail_ms == b->pfail_ms && memcmp(&a->keys, &b->keys, sizeof(a->keys)) == 0 &&
-           strcmp(a->ip, b->ip) == 0 && strcmp(a->nodename, b->nodename) == 0 &&
-           strcmp(a->hostname, b->hostname) == 0 && strcmp(a->zone, b->zone) == 0 &&
+           a->is_restarting == b->is_restarting && a->crashes_n == b->crashes_n &&
+           a->port == b->port && a->cport == b->cport && a->config_epoch == b->config_epoch &&
+           a->fail_ms == b->fail_ms && a->pfail_ms == b->pfail_ms &&
+           memcmp(&a->keys, &b->keys, sizeof(a->keys)) == 0 && strcmp(a->ip, b->ip) == 0 &&
+           strcmp(a->nodename, b->nodename) == 0 && strcmp(a->hostname, b->hostname) == 0 &&
+           strcmp(a->zone, b->zone) == 0 &&
            strcmp(hs_topo_self_report(a), hs_topo_self_report(b)) == 0 &&
            strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 &&
            strcmp(hs_topo_services(a), hs_topo_services(b)) == 0;

@@ -221,8 +221,10 @@ static void health(struct hs_events *w, const struct look *k, const struct hs_to
     if ((off & HS_NODE_FAIL) != 0) {
         over(w, k, HS_EVENTS_FAIL_OVER, n, o->fail_ms);
         hs_events_note_alive(w, &n->id);
-        events_note_return(w, &n->id, k->now.mono);
     }
+    /* A clone that competes for the member's ID has another address. */
+    if ((off & HS_NODE_FAIL) != 0 || (o->crashes_n != n->crashes_n && strcmp(o->ip, n->ip) == 0))
+        events_note_return(w, &n->id, k->now.mono);
     /* What became FAIL is suspected no less. */
     if ((off & HS_NODE_PFAIL) != 0 && (n->flags & HS_NODE_FAIL) == 0) {
         over(w, k, HS_EVENTS_PFAIL_OVER, n, o->pfail_ms);

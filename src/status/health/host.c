@@ -7,6 +7,7 @@
 enum {
     OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
     DISK_HANGS_MS = 30000,
+    STARVED_PERCENT = 20,
     CERTIFICATE_WARNING_S = 7 * 86400, /* as for the event +certificate-ends */
 };
 
@@ -52,6 +53,10 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_CLIENTS_REFUSED, NULL,
                    "this node has just refused %" PRIu64 " client%s, because it has too many",
                    f->refused_clients_n, health_plural(f->refused_clients_n));
+    if (f->dial_error != 0)
+        health_add_cause(a, HS_HEALTH_DIALS_FAIL, NULL, remedy_for_error(f->dial_error),
+                         "this node cannot open connections to members that are up: %s",
+                         strerror(f->dial_error));
     if (f->throttling != NULL && f->throttling[0] != '\0')
         health_add(a, HS_HEALTH_CPU_THROTTLED, NULL, "%s", f->throttling);
     if (f->save_error != NULL && f->guards == NULL) /* a guard has its own rule */
@@ -112,6 +117,13 @@ static const char *remedy_for_reactors(const struct hs_health_threads *t)
 static void judge_threads(struct assessment *a)
 {
     const struct hs_health_threads *t = &a->facts->threads;
+    if ((t->saturated_n > 0 || t->owner_percent > 0) && t->running_percent < STARVED_PERCENT) {
+        health_add(a, HS_HEALTH_CPU_STARVED, NULL,
+                   "this node has been ready to run almost all the time, but has got only %u %% "
+                   "of a core",
+                   t->running_percent);
+        return;
+    }
     if (t->saturated_n > 0)
         health_add_cause(a, HS_HEALTH_REACTOR_SATURATED, NULL, remedy_for_reactors(t),
                          "reactor-%u is busy for %u %% of the time (saturated reactors: %u of %u)",

@@ -9,9 +9,12 @@
 #include <string.h>
 
 enum {
-    RETURNS_MIN = 3,     /* an upgrade and its rollback can each cause one return */
-    REPEATS_MIN = 10,    /* more than the retransmissions of one short outage */
-    LOSS_PERCENT = 10,   /* the promises count a path with more loss as broken */
+    RETURNS_MIN = 3,   /* an upgrade and its rollback can each cause one return */
+    REPEATS_MIN = 10,  /* more than the retransmissions of one short outage */
+    LOSS_PERCENT = 10, /* the promises count a path with more loss as broken */
+    /* A host that drops inbound packets retransmits only when it has lost the last of several
+     * acknowledgements. A busy link then shows about a sixth of that loss. */
+    HOST_LOSS_PERCENT = 2,
     ROUND_TRIPS_MIN = 4, /* in a node timeout, as the guide to tuning asks */
     PEERS_MAX = 64, /* each costs four system calls; a member of a sparse mesh has fewer links */
 };
@@ -44,14 +47,15 @@ static void judge_returns(const struct trouble *t, const struct hs_health_facts 
             continue;
         const struct hs_topo_node *n = &f->topo->nodes[ix];
         hs_health_add(f, r, HS_HEALTH_FLAPPING, n,
-                      "node " LABEL " is up, but has returned from FAIL %u times within %d minutes",
+                      "node " LABEL " is up, but has crashed or failed %u times within %d minutes",
                       LABEL_OF(n), end - first, HS_EVENTS_RETURNS_MS / 60000);
     }
 }
 
 static void judge_links(const struct hs_health_facts *f, struct hs_health_report *r)
 {
-    uint32_t peers_n = 0, distant_n = 0;
+    uint32_t peers_n = 0, distant_n = 0, lossy_n = 0;
+    uint64_t repeats_n = 0;
 
     for (uint32_t ix = 1; ix < f->topo->nodes_n && peers_n < PEERS_MAX; ix++) {
         const struct hs_topo_node *n = &f->topo->nodes[ix];
@@ -61,15 +65,15 @@ static void judge_links(const struct hs_health_facts *f, struct hs_health_report
         struct hs_link_facts link = hs_links_read(f->links, n);
         peers_n++;
         distant_n += (int64_t)link.rtt_us * ROUND_TRIPS_MIN > f->node_timeout_ms * 1000;
+        lossy_n += link.repeats_n > 1 && 100 * hs_link_retransmitted(&link) > HOST_LOSS_PERCENT;
+        repeats_n += link.repeats_n;
         if (link.repeats_n >= REPEATS_MIN && 100 * hs_link_retransmitted(&link) > LOSS_PERCENT)
             hs_health_add(f, r, HS_HEALTH_LOSSY, n,
                           "the links to node " LABEL " lose packets: TCP has recently "
                           "retransmitted %" PRIu64 " of %" PRIu64 " segments",
                           LABEL_OF(n), link.repeats_n, link.segments_n);
     }
-    uint32_t lossy_n = r->counts[HS_HEALTH_LOSSY];
-
-    if (lossy_n > 1 && 2 * lossy_n > peers_n)
+    if (lossy_n > 1 && 2 * lossy_n > peers_n && repeats_n >= 2 * REPEATS_MIN)
         hs_health_add(f, r, HS_HEALTH_HOST_LOSSY, NULL, "%u of this node's %u links lose packets",
                       lossy_n, peers_n);
     if (distant_n > 1 && 2 * distant_n > peers_n)

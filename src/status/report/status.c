@@ -81,6 +81,7 @@ static void add_reported(struct hs_status *s, struct hs_status_report *h)
     h->facts.throttling = h->reported.throttling;
     h->facts.threads = h->reported.threads;
     h->facts.refused_clients_n = h->reported.refused_clients_n;
+    h->facts.dial_error = h->reported.dial_error;
     h->facts.reload_error = h->reported.reload.error;
     h->facts.restart_for = h->reported.reload.restart_for;
 }
@@ -172,6 +173,13 @@ void hs_status_set_refused_clients(struct hs_status *s, uint64_t n)
 {
     hs_lock_take(s->lock);
     s->reported.refused_clients_n = n;
+    hs_lock_release(s->lock);
+}
+
+void hs_status_set_dial_error(struct hs_status *s, int error)
+{
+    hs_lock_take(s->lock);
+    s->reported.dial_error = error;
     hs_lock_release(s->lock);
 }
 

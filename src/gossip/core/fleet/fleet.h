@@ -32,6 +32,7 @@ struct member {
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
+    uint8_t crashes_n;       /* as in struct hs_topo_node */
     uint8_t state;           /* enum member_state */
     bool is_suspected : 1;   /* the member is in fleet.suspects */
     bool is_gone : 1;        /* the member's host has refused a connection during this suspicion */

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-START_TEST(a_saturated_owner_is_reported_with_its_load)
+START_TEST(a_saturated_owner_differs_from_a_starved_process)
 {
     static struct hs_health_report report;
     struct hs_health_node node;
@@ -19,6 +19,11 @@ START_TEST(a_saturated_owner_is_reported_with_its_load)
     hs_health_assess(&facts, &node, &report);
     ck_assert_uint_eq(report.problems_n, 0);
     facts.threads.owner_percent = 97;
+    facts.threads.running_percent = 5;
+    hs_health_assess(&facts, &node, &report);
+    ck_assert_uint_eq(report.problems_n, 1);
+    ck_assert_int_eq(report.problems[0].code, HS_HEALTH_CPU_STARVED);
+    facts.threads.running_percent = 90;
     hs_health_assess(&facts, &node, &report);
     ck_assert_uint_eq(report.problems_n, 1);
     ck_assert_int_eq(report.problems[0].code, HS_HEALTH_OWNER_SATURATED);
@@ -31,7 +36,7 @@ int main(void)
 {
     Suite *s = suite_create("health_host");
     TCase *t = tcase_create("threads");
-    tcase_add_test(t, a_saturated_owner_is_reported_with_its_load);
+    tcase_add_test(t, a_saturated_owner_differs_from_a_starved_process);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -252,6 +252,19 @@ static int64_t final_record_age_ms(const struct hs_core *c, uint16_t ix, int64_t
     return later(stated_ms, sooner(c->now.wall.ms - written_at(c, ix), stated_ms + unread_ms));
 }
 
+/* A supervisor can restart a crashed member before any observer has reached a verdict. */
+static void count_crash(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life)
+{
+    struct member *m = &c->fleet.members[ix];
+
+    if (life->process == c->mesh.entries[ix].process || m->state == MEMBER_UNKNOWN ||
+        member_is_settled(m->state) || life->has_left ||
+        life->predecessor == HS_PREDECESSOR_STOPPED)
+        return;
+    m->crashes_n++;
+    core_node_changed(c, ix);
+}
+
 /* Applies a member's new record. `status` is the status that came with the record, or NULL. Call
  * before the life cycle of the record is stored. */
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
@@ -260,6 +273,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
     struct member *m = &c->fleet.members[ix];
 
     fleet_gaps_record(c, ix, life);
+    count_crash(c, ix, life);
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
     if (life->process != c->mesh.entries[ix].process && m->is_suspected && fleet_trusted_n(c) == 1)
@@ -301,6 +315,7 @@ void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo
     uint16_t hold_s = ix == SELF ? c->own.hold_s : m->hold_s;
 
     n->is_kept = m->state == MEMBER_KEPT;
+    n->crashes_n = m->crashes_n;
     n->is_throttled = ix == SELF ? c->own.is_throttled : m->is_throttled;
     n->is_restarting = ix == SELF ? c->own.grace_ms != 0 : m->state == MEMBER_RESTARTING;
     n->is_unstable = n->is_doubted =
