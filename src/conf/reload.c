@@ -110,12 +110,12 @@ bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, c
 {
     for (uint32_t i = 0; i < conf_table_n; i++) {
         const struct conf_row *row = &conf_table[i];
-        if (conf_is_reloaded(row) || !conf_differs(x->written, next, row))
+        if (conf_is_reloaded(row) || !conf_differs(x->written, next, row) ||
+            !conf_differs(x->written, x->applied, row))
             continue;
-        if (needs_restart(x, row, next) && conf_differs(x->written, x->started, row))
+        if (needs_restart(x, row, next))
             report(x, row->name, &x->loaded->places[i]);
-        else if (!needs_restart(x, row, next) && conf_differs(x->written, x->applied, row) &&
-                 !take_row(x->written, next, i, why, why_n))
+        else if (!take_row(x->written, next, i, why, why_n))
             return false;
     }
     bool users_wait = awaits_barrier(x);

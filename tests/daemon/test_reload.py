@@ -151,6 +151,14 @@ class Reload(Files):
         self.wait(lambda: "fleet" in self.problem(node, "restart-needed"))
         self.assertNotIn("Reloaded '", node.read_log())
 
+    def test_a_restriction_from_a_reload_stays_and_is_reported_when_its_line_goes(self):
+        node = self.member("")
+        self.reload(node, "bus-allow 127.0.0.0/8\n")
+        self.wait(lambda: "Reloaded 'bus-allow'" in node.read_log())
+        self.reload(node, "")
+        self.wait(lambda: "bus-allow" in (self.problem(node, "restart-needed") or ""))
+        self.assertEqual(node.call("CONFIG", "GET", "bus-allow")[1], "127.0.0.0/8")
+
     def test_a_failed_reload_is_a_problem_until_a_reload_succeeds(self):
         keys = self.home / "keys"
         keys.write_text(self.key)
