@@ -59,7 +59,11 @@ class Filters(ConsulCase):
                 *([tag] for tag in TAGS), ["BLUE", "v2"], TAGS, [*TAGS, "none"], ["none"])]
             self.assertEqual([n > 0 for n in found], [True] * 9 + [False] * 2)
             self.assertEqual([self.compare_member(nodes[0], name) for name in (
-                "M1", "m2", host(3), my_id(nodes[1])[:8], "none")], [8, 16, 8, 8, 0])
+                "M1", "m2", host(3), my_id(nodes[1])[:8])], [8, 16, 8, 8])
+        self.assertEqual(listed(nodes[0], "*", "MEMBER", f"{host(3)}:{nodes[2].port}"),
+                         listed(nodes[0], "*", "MEMBER", host(3)))
+        for name in "*", "s1":
+            self.assertIn("no member has", nodes[0].call("HEARSAY", "SERVICES", name, "MEMBER", "x"))
 
 
 if __name__ == "__main__":

@@ -240,7 +240,7 @@ enum exit_status run_services(const struct options *o)
         json_close('}');
     } else if (list.number > 0) {
         (o->summary ? print_summary : print_instances)(list);
-    } else if (o->tags_n > 0 || o->state != NULL) {
+    } else if (o->tags_n > 0 || o->state != NULL || o->member != NULL) {
         say_line(PLAIN, "No instance matches");
     } else {
         say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");

@@ -17,7 +17,7 @@ struct question {
     const struct hs_arg *unless; /* NULL unless the client follows the service */
     int state;                   /* enum hs_instance_state, or STATES for any */
     bool wants_summary;
-    const struct hs_arg *member; /* a name, an IP address or the start of an ID; or NULL */
+    const struct hs_arg *member; /* a name, an address or the start of an ID; or NULL */
     uint32_t node;               /* the only member that matches, if that is known; else HS_NIL */
     const struct hs_catalog_service *of_node[HS_INSTANCES_MAX];
 };
@@ -42,8 +42,19 @@ enum { ID_PREFIX_MIN = 8 }; /* as hearsayctl shows an ID */
 
 static bool is_member(const struct hs_topo_node *n, const struct hs_arg *a)
 {
-    return commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
+    size_t ip_n = strlen(n->ip);
+    bool has_port = a->n > ip_n && a->p[ip_n] == ':' && memcmp(a->p, n->ip, ip_n) == 0 &&
+                    commands_arg_is(a, hs_health_address(n, (char[HS_HEALTH_ADDRESS_LEN]){0}));
+    return has_port || commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
            (a->n >= ID_PREFIX_MIN && a->n <= HS_ID_LEN && memcmp(a->p, n->id.hex, a->n) == 0);
+}
+
+static bool knows_member(const struct hs_topo *t, const struct hs_arg *a)
+{
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        if (is_member(&t->nodes[i], a))
+            return true;
+    return false;
 }
 
 static int compare_services(const void *left, const void *right)
@@ -112,7 +123,10 @@ static const char *read_question(const struct listing *l, struct question *q)
     q->services = hs_catalog_select(q->topo, is_named ? name : NULL, &q->services_n);
     if (!is_named && q->member != NULL)
         narrow_to_member(q);
-    return hs_catalog_can_answer(q->topo, is_named ? name : NULL) ? NULL : HS_CATALOG_NO_LIST;
+    if (!hs_catalog_can_answer(q->topo, is_named ? name : NULL))
+        return HS_CATALOG_NO_LIST;
+    bool is_known = q->member == NULL || q->node != HS_NIL || knows_member(q->topo, q->member);
+    return is_known ? NULL : "no member has that name, address or ID";
 }
 
 static bool has_tags(const void *question, const struct hs_instance *in)
