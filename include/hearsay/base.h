@@ -280,7 +280,8 @@ void hs_log_reopen(void);
 void hs_log_flush(void);
 /* The number of lines dropped because the queue was full. */
 uint64_t hs_log_lost(void);
-/* The errno of the last write to the log; 0 if that write has succeeded. */
+/* The errno of the last write to the log; 0 if that write has succeeded, and EAGAIN while a write
+ * has been blocked for seconds. */
 int hs_log_error(void);
 /* Also sends every line to syslog. Call once, before other threads log. Returns 0 or -errno. If
  * only the syslog daemon is missing, lines are still sent, in case it starts later. */

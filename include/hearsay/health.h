@@ -82,11 +82,12 @@ struct hs_health_facts {
     const struct hs_health_crash *crashes;
     uint32_t crashes_n;
     struct hs_health_threads threads;
-    uint64_t refused_clients_n; /* for lack of room, in the last review period */
-    int dial_error;             /* an errno if this member cannot connect to others; else 0 */
-    const char *throttling;     /* by a CPU limit; NULL or "" for none */
-    const char *file_loss; /* a deleted state file that cannot be written; NULL or "" for none */
-    int log_error;         /* the errno of the last write to the log, or 0 */
+    uint64_t refused_clients_n;          /* for lack of room, in the last review period */
+    const struct hs_topo_node *excluded; /* a member that is up, but outside bus-allow; or NULL */
+    int dial_error;         /* an errno if this member cannot connect to others; else 0 */
+    const char *throttling; /* by a CPU limit; NULL or "" for none */
+    const char *file_loss;  /* a deleted state file that cannot be written; NULL or "" for none */
+    int log_error;          /* the errno of the last write to the log, or 0 */
     uint64_t log_lost_n;
     bool has_certificate, has_unfit_certificate;
     bool has_waiting_certificate;     /* a reload has found one that is not valid now */
@@ -146,6 +147,7 @@ struct hs_health_node {
     uint32_t working_n;                  /* a master: its replicas that work and replicate */
     const struct hs_health_crash *crash; /* points into the facts; or NULL */
     const char *lease, *lease_text;      /* static; NULL where leases do not apply */
+    uint16_t bucket, next_in_bucket;     /* scratch: a hash table of the names, with indexes + 1 */
 };
 
 enum {

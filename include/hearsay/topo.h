@@ -14,6 +14,7 @@
 #include "hearsay/wire.h"
 
 enum { HS_TOPO_FOREIGN_MAX = 32, HS_TOPO_SECOND_MAX = 32, HS_TOPO_ACCUSERS = 4 };
+enum { HS_TOPO_TROUBLES = 3 };
 
 #define HS_TOPO_NONE UINT16_MAX /* no node: an unowned slot, an unknown master */
 
@@ -224,6 +225,9 @@ struct hs_topo {
     uint32_t clones_n;          /* how often the local node has yielded its ID to a clone */
     struct hs_topo_seeds seeds; /* of a fleet member */
     bool is_unhealthy;          /* the local fleet member misses many replies, and accuses nobody */
+    /* Unix ms since which the local fleet member has stalled or lost contact HS_TOPO_TROUBLES
+     * times, or 0. */
+    int64_t troubles_since_ms;
     /* The local fleet member is held down, and members fall silent. Its link has probably failed
      * again, so it may not reach the members that are still `ok`. */
     bool doubts_reach;

@@ -24,17 +24,19 @@
 enum {
     PATIENCE_MS = 100, /* for who lags, once */
     FLUSH_MS = 5000,   /* the log's thread may have to wait for a core that long */
+    BLOCKED_MS = 5000, /* a write that takes longer counts as failed */
 };
 
 static struct {
-    atomic_int fd;       /* where lines go */
-    atomic_bool journal; /* standard output is systemd's journal */
-    atomic_bool hangs;   /* that has cost a line, and none was written since */
-    atomic_bool queued;  /* there is a thread that writes */
-    atomic_bool reopen;  /* it is to open the file again */
-    atomic_int error;    /* the errno of the last write; 0 if that has succeeded */
-    atomic_bool is_torn; /* a failed write has left a line without its end */
-    sem_t work;          /* of that thread: lines, and files to open */
+    atomic_int fd;                   /* where lines go */
+    atomic_bool journal;             /* standard output is systemd's journal */
+    atomic_bool hangs;               /* that has cost a line, and none was written since */
+    atomic_bool queued;              /* there is a thread that writes */
+    atomic_bool reopen;              /* it is to open the file again */
+    atomic_int error;                /* the errno of the last write; 0 if that has succeeded */
+    atomic_bool is_torn;             /* a failed write has left a line without its end */
+    _Atomic int64_t writes_since_ms; /* mono; 0 unless the log's thread is in a write */
+    sem_t work;                      /* of that thread: lines, and files to open */
     char path[PATH_MAX];
 } sink = {.fd = STDOUT_FILENO};
 
@@ -115,7 +117,9 @@ static bool write_line(const char *line, size_t n, int patience_ms)
 
 int hs_log_error(void)
 {
-    return atomic_load(&sink.error);
+    int64_t since_ms = atomic_load(&sink.writes_since_ms);
+    bool is_blocked = since_ms != 0 && hs_clock().mono.ms - since_ms > BLOCKED_MS;
+    return is_blocked ? EAGAIN : atomic_load(&sink.error);
 }
 
 static bool add_line(const char *line, size_t n, int patience_ms)
@@ -167,7 +171,9 @@ int base_sink_turn(unsigned *lost_n)
         if (atomic_exchange(&sink.reopen, false))
             err = open_file(sink.path);
         if (line != NULL) {
+            atomic_store(&sink.writes_since_ms, hs_clock().mono.ms);
             *lost_n += !write_line(line, n, -1);
+            atomic_store(&sink.writes_since_ms, 0);
             atomic_store(&sink.hangs, false);
             base_queue_remove_first();
         }

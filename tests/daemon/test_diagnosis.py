@@ -6,6 +6,7 @@ import re
 import signal
 import subprocess
 import threading
+import time
 
 import lib
 from lib.discovery_case import HTTP_PORT, DiscoveryCase, Member, get
@@ -200,6 +201,33 @@ class OtherMembers(Hosts):
         self.assertIn("fails its checks", ctl(nodes[0], "status").stdout)
         node.call("HEARSAY", "DRAIN")
         self.wait(lambda: "instance-fails" not in problems(nodes[0]))
+
+    def test_hosts_with_one_name_are_named_if_most_have_their_own(self):
+        nodes = self.fleet("aaaaa")
+        self.assertNotIn("name-shared", problems(nodes[0]))
+        for node, name in zip(nodes, "abcdd"):
+            node.call("CONFIG", "SET", "name", f"web-{name}")
+        self.wait(lambda: "both named web-d" in problems(nodes[0]).get("name-shared", ""))
+        nodes[4].call("CONFIG", "SET", "name", "web-e")
+        self.wait(lambda: "name-shared" not in problems(nodes[0]))
+
+    def test_a_bus_allow_that_excludes_a_member_is_named(self):
+        node, *_ = self.fleet("aaaaa")
+        self.assertNotIn("members-excluded", problems(node))
+        node.call("CONFIG", "SET", "bus-allow", "10.0.0.0/30 10.0.0.4/32")
+        self.wait(lambda: "such as 10.0.0.5:" in problems(node).get("members-excluded", ""))
+
+    def test_a_member_names_its_own_repeated_pauses(self):
+        *others, pausing = nodes = self.fleet("aaaa")
+        for _ in range(3):
+            self.assertNotIn("contact-flaps", problems(pausing))
+            pausing.process.send_signal(signal.SIGSTOP)
+            self.wait(lambda: "fail" in states(others[0]).values())
+            time.sleep(1.5)  # the verdict can precede the node timeout
+            pausing.process.send_signal(signal.SIGCONT)
+            self.wait(lambda: "fail" not in states(others[0]).values())
+        self.wait(lambda: "contact-flaps" in problems(pausing))
+        self.assertEqual(["contact-flaps" in problems(node) for node in nodes], [0, 0, 0, 1])
 
     def test_inbound_loss_is_found_on_busy_links(self):
         *others, lossy = self.fleet("aaaa")

@@ -76,6 +76,20 @@ class FullDisk(lib.Case):
         self.assertRegex((inside / "log").read_text(), r"# [1-9]\d log lines were dropped")
         self.assertNotIn("log-fails", str(node.call("HEARSAY", "STATUS")))
 
+    def test_a_log_that_nobody_reads_is_a_problem(self):
+        pipe = self.directory() / "log"
+        os.mkfifo(pipe)
+        reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, reader)
+        node = self.keep(Node("--logfile", pipe, "--enable-debug-command", "yes"))
+        node.is_up = lambda: node.call("PING") == "PONG"
+        node.start()
+        for _ in range(500):
+            node.call("DEBUG", "LOG", "x" * 150)
+        self.wait(lambda: "A write is blocked" in str(node.call("HEARSAY", "STATUS")))
+        os.read(reader, 1 << 20)
+        self.wait(lambda: "log-fails" not in str(node.call("HEARSAY", "STATUS")))
+
     def test_a_new_node_that_cannot_save_its_id_does_not_start(self):
         node = self.node()
         node.program = with_mounts(MOUNT + '; cat /dev/zero >"$1/ballast" || true', node.dir)

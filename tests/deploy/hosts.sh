@@ -232,7 +232,7 @@ become_a_fleet() {
     pid=$(enter 1 --all systemctl show -P MainPID hearsayd)
     ! run_playbook "${fleet[@]}" -e "hearsay_keys=$KEY" -e hearsay_instance=fleet ||
         fail "a host gets a second member"
-    grep -A 1 'No other unit runs' "$DIR/play.log" | grep -q ^fatal || fail "$(tail "$DIR/play.log")"
+    grep -A 1 'No other unit' "$DIR/play.log" | grep -q ^fatal || fail "$(tail "$DIR/play.log")"
     apply "${fleet[@]}" -e "{\"hearsay_keys\": \"$KEY\\n$new\"}"
     within $LATER_S both_have ' 2 of 2 ' keys || fail "the second key is not loaded"
     [ "$(enter 1 --all systemctl show -P MainPID hearsayd)" = "$pid" ] ||

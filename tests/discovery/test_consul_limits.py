@@ -60,6 +60,7 @@ class Limits(ConsulCase):
         others = [self.client(query) for _ in range(QUERIES_MAX - 100 + 1)]
         self.becomes(lambda: self.limited("queries"), 1)
         self.assertIn(b" 429 ", self.client(query).recv(999))
+        self.assertIn("consul-port has just refused", str(self.server.call("HEARSAY", "STATUS")))
         self.api.register(Name="other")
         self.assertEqual(list(self.api.health("other")), ["other"])
         for client in others:

@@ -138,6 +138,7 @@ class Targets(ConsulCase):
         self.assertEqual(node.api.get("health/state/critical"), [])
         self.assertEqual(node.api.health("web"), {"steady": [UP, UP], "web": [UP, UP]})
         self.assertEqual(list(node.api.health("web", "?passing")), ["steady"])
+        self.assertIn("instance-fails", str(node.call("HEARSAY", "STATUS")))
         paths.put("/")
 
 

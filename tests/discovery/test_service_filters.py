@@ -63,7 +63,8 @@ class Filters(ConsulCase):
         self.assertEqual(listed(nodes[0], "*", "MEMBER", f"{host(3)}:{nodes[2].port}"),
                          listed(nodes[0], "*", "MEMBER", host(3)))
         for name in "*", "s1":
-            self.assertIn("no member has", nodes[0].call("HEARSAY", "SERVICES", name, "MEMBER", "x"))
+            self.assertIn("no member has",
+                          nodes[0].call("HEARSAY", "SERVICES", name, "MEMBER", "x"))
 
 
 if __name__ == "__main__":

@@ -39,7 +39,7 @@ static int for_display(const void *left, const void *right)
 static uint32_t urgency_of(const struct node *n)
 {
     if (n->state == NODE_OK || n->state == NODE_LEFT)
-        return n->is_restarting ||
+        return n->is_restarting || n->state == NODE_LEFT ||
                (n->replication[0] != '\0' && strcmp(n->replication, "streaming") != 0);
     return n->slots_n > 0 ? NODE_STATES + n->state : n->state;
 }

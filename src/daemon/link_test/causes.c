@@ -25,12 +25,12 @@ static const struct {
     [CAUSE_LARGE_PACKETS] = {"large-packets",
                              "Check the MTU of the path, and of any tunnel. A full or very lossy "
                              "link, or a stalled owner thread of the peer, has the same effect"},
-    [CAUSE_HANDSHAKE] =
-        {"handshake",
-         "Compare the keys, the TLS settings and bus-allow of both nodes, and read the peer's log"},
-    [CAUSE_OTHER_NODE] =
-        {"other-node",
-         "Forget the old node if its host was reinstalled. Otherwise look for a duplicate address"},
+    [CAUSE_HANDSHAKE] = {"handshake",
+                         "Compare the keys, the TLS settings and bus-allow of both nodes, and read "
+                         "the peer's log. Check that no other program has the peer's bus port"},
+    [CAUSE_OTHER_NODE] = {"other-node",
+                          "Forget the old node if its host was reinstalled. Otherwise compare both "
+                          "nodes' 'fleet', or look for a duplicate address"},
     [CAUSE_UNTESTED] = {"untested", "Correct that error on this host, or ask another member"},
 };
 

@@ -11,6 +11,8 @@
 
 enum { LOG_EVERY_MS = 10000 };
 
+enum { FULL_MS = 10000 }; /* the period in which a member reviews its own problems */
+
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i)
 {
     return atomic_load_explicit(&s->counters[i], memory_order_relaxed);
@@ -97,9 +99,21 @@ static void send_429(int fd)
     (void)send(fd, reply, sizeof(reply) - 1, MSG_NOSIGNAL);
 }
 
+void clients_refuse(struct hs_consul *s, enum hs_consul_counter limit)
+{
+    clients_count(s, limit);
+    atomic_store(&s->refused_ms, hs_clock().mono.ms);
+}
+
+bool hs_consul_is_full(const struct hs_consul *s)
+{
+    int64_t at_ms = atomic_load(&s->refused_ms);
+    return at_ms != 0 && hs_clock().mono.ms - at_ms < FULL_MS;
+}
+
 void clients_turn_away(struct hs_consul *s, int fd)
 {
-    clients_count(s, HS_CONSUL_CONNECTIONS);
+    clients_refuse(s, HS_CONSUL_CONNECTIONS);
     send_429(fd);
     close(fd);
 }

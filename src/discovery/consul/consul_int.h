@@ -229,7 +229,8 @@ struct hs_consul {
     TAILQ_HEAD(, request) uploads; /* the oldest comes first */
     _Atomic uint64_t counters[HS_CONSUL_COUNTERS];
     int64_t log_at_ms;
-    size_t bodies_n; /* bytes in all unfinished writes */
+    _Atomic int64_t refused_ms; /* mono; when a client last found no room, or 0 */
+    size_t bodies_n;            /* bytes in all unfinished writes */
     struct hs_prng prng;
     uint32_t waiters_n, writers_n;
     uint64_t reviewed; /* topics_state() at the last review of the waiters */
@@ -271,6 +272,8 @@ void clients_notify(void *server, struct MHD_Connection *c, void **client,
 void clients_set_state(struct hs_consul *s, struct MHD_Connection *c, enum client_state state);
 /* Counts and logs that a client has met this limit. */
 void clients_count(struct hs_consul *s, enum hs_consul_counter limit);
+/* The same for a new client or query, which finds no room. */
+void clients_refuse(struct hs_consul *s, enum hs_consul_counter limit);
 /* Each frees one connection by the next turn. clients_make_room() is false if all clients wait. */
 bool clients_make_room(struct hs_consul *s);
 /* Whether a client has connected, and has not sent its first request yet. */

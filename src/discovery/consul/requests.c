@@ -187,7 +187,7 @@ static enum MHD_Result block(struct hs_consul *s, struct request *q, int64_t ms,
     int fd = MHD_get_connection_info(q->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
     if (queries_n >= s->connections_max - HS_CONSUL_SPARE_CONNECTIONS ||
         (index != 0 && !hs_descriptors_admit(fd, queries_n))) {
-        clients_count(s, HS_CONSUL_QUERIES);
+        clients_refuse(s, HS_CONSUL_QUERIES);
         return reply_text(q->connection, MHD_HTTP_TOO_MANY_REQUESTS,
                           "the limit of blocking queries on consul-port is reached", 0);
     }

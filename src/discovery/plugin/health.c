@@ -7,7 +7,7 @@ struct discovery_facts {
     char refusal[384];                 /* a registration that was refused, or "" */
     struct discovery_skipped skipped;
     uint32_t starved_n;
-    bool has_contest;
+    bool is_consul_full, has_contest;
     struct hs_registry_contest contest;
 };
 
@@ -31,6 +31,11 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
     if (own->refusal[0] != '\0')
         hs_health_add(f, r, HS_HEALTH_REFUSED, NULL, "this node has refused to register %s",
                       own->refusal);
+    if (own->is_consul_full)
+        hs_health_add_cause(f, r, HS_HEALTH_CLIENTS_REFUSED, NULL,
+                            "Find the program that holds the connections with 'ss -tnp'",
+                            "consul-port has just refused a connection or a blocking query, "
+                            "because it has too many");
     if (own->has_contest)
         hs_health_add(f, r, HS_HEALTH_CONTESTED, NULL,
                       "the instance %.150s had an outage, and the newer instance %.150s may have "
@@ -53,6 +58,7 @@ bool discovery_gather(struct hs_status_report *h, uint32_t reader)
         hs_dns_describe_overflow(discovery.dns, own->overflow, sizeof(own->overflow));
     if (discovery.consul != NULL)
         hs_consul_refusal(discovery.consul, own->refusal, sizeof(own->refusal));
+    own->is_consul_full = discovery.consul != NULL && hs_consul_is_full(discovery.consul);
     own->extension = (struct hs_health_extension){.judge = judge, .release = hs_free};
     hs_health_extend(&h->facts, &own->extension);
     return true;

@@ -125,6 +125,46 @@ static void judge_keys(struct assessment *a)
                odd.members_n, health_plural(odd.members_n), text);
 }
 
+/* Returns the first member with that member's name. Only that first member enters the table, so
+ * the chains stay short. */
+static const struct hs_topo_node *enter_name(const struct assessment *a, uint32_t ix)
+{
+    const struct hs_topo_node *nodes = a->topo->nodes;
+    const char *name = nodes[ix].nodename;
+    struct hs_health_node *table = a->report->nodes;
+    uint16_t *link = &table[hs_hash(name, strlen(name)) % a->topo->nodes_n].bucket;
+
+    while (*link != 0 && strcmp(nodes[*link - 1].nodename, name) != 0)
+        link = &table[*link - 1].next_in_bucket;
+    if (*link == 0)
+        *link = (uint16_t)(ix + 1);
+    return &nodes[*link - 1];
+}
+
+/* The name defaults to the host name, so all containers of one host may share it. */
+static void judge_names(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    const struct hs_topo_node *original = NULL, *copy = NULL;
+    uint32_t up_n = 0, copies_n = 0;
+
+    for (uint32_t ix = 0; t->is_fleet && ix < t->nodes_n; ix++) {
+        const struct hs_topo_node *n = &t->nodes[ix];
+        if (n->nodename[0] == '\0' || !hs_self_report_counts(n) || n->is_restarting)
+            continue;
+        const struct hs_topo_node *first = enter_name(a, ix);
+        up_n++;
+        if (first != n && strcmp(first->ip, n->ip) != 0) {
+            copies_n++;
+            original = first;
+            copy = n;
+        }
+    }
+    if (copy != NULL && 4 * copies_n < up_n) /* each copy has at most one original */
+        health_add(a, HS_HEALTH_NAME_SHARED, NULL, "the members at %s and %s are both named %.64s",
+                   ADDRESS(original), ADDRESS(copy), copy->nodename);
+}
+
 /* A drain is deliberate, so it is no problem. It is easily forgotten, so the summary names it. */
 void health_put_drains(const struct assessment *a, struct hs_buffer *out)
 {
@@ -150,4 +190,5 @@ void health_judge_fleet(struct assessment *a)
     judge_agreement(a, &c->timeouts, HS_HEALTH_SETTINGS_DIFFER, "values of cluster-node-timeout",
                     " ms");
     judge_keys(a);
+    judge_names(a);
 }

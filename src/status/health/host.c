@@ -71,7 +71,10 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_FILES_LOST, NULL, "a restart would lose state, because %s",
                    f->file_loss);
     if (f->log_error != 0)
-        health_add_cause(a, HS_HEALTH_LOG_FAILS, NULL, remedy_for_error(f->log_error),
+        health_add_cause(a, HS_HEALTH_LOG_FAILS, NULL,
+                         f->log_error == EAGAIN ? "A write is blocked. Check the log's disk, or "
+                                                  "the program that reads this node's output"
+                                                : remedy_for_error(f->log_error),
                          "this node cannot write its log, and has lost %" PRIu64 " lines: %s",
                          f->log_lost_n, strerror(f->log_error));
 }

@@ -4,6 +4,10 @@
 #include <string.h>
 
 enum { CONNECT_BACK_MS = 5000 }; /* a peer's pause between connection attempts is shorter */
+enum {
+    TROUBLES_MS = 120000,
+    TROUBLES_MEMBERS_MIN = 4, /* with fewer, one silent peer looks like a fault of this host */
+};
 
 /* A node that is listed gets connections, in both meshes. Returns a member that has answered for a
  * while although no member connects, or NULL. */
@@ -96,6 +100,21 @@ static void judge_clock(struct assessment *a)
         odd->others_n, odd->others_n == 1 ? "" : "s");
 }
 
+static void judge_contact(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    if (t->troubles_since_ms != 0 && t->taken_ms - t->troubles_since_ms < TROUBLES_MS &&
+        t->nodes_n >= TROUBLES_MEMBERS_MIN)
+        health_add(a, HS_HEALTH_CONTACT_FLAPS, NULL,
+                   "this member has lost contact with its neighbours, or has paused, %d times "
+                   "within %d minutes",
+                   HS_TOPO_TROUBLES, TROUBLES_MS / 60000);
+    if (a->facts->excluded != NULL)
+        health_add(a, HS_HEALTH_MEMBERS_EXCLUDED, NULL,
+                   "this node's bus-allow excludes members that are up, such as %s",
+                   ADDRESS(a->facts->excluded));
+}
+
 static void judge_old_peer(struct assessment *a)
 {
     const struct hs_topo_old_peer *p = &a->facts->old_peer;
@@ -117,6 +136,7 @@ static bool awaits_peer(const struct hs_topo *t)
 void health_judge_own_standing(struct assessment *a)
 {
     judge_address(a);
+    judge_contact(a);
     if (a->topo->odd_clock.node == 0)
         judge_clock(a);
 }
@@ -129,6 +149,7 @@ void health_judge_membership(struct assessment *a)
     if (t->is_monitored || a->report->scope == HS_HEALTH_HOST)
         return;
     judge_address(a);
+    judge_contact(a);
     judge_zones(a);
     judge_clock(a);
     const struct hs_topo_node *unlisting = find_unlisting_member(t);

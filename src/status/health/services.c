@@ -23,7 +23,8 @@ static void judge_instances(struct assessment *a, const struct hs_catalog_servic
     struct hs_census_group members = {0};
 
     for (const struct hs_instance *in = s->instances.v; in < s->instances.v + s->instances.n; in++)
-        if (in->standing == HS_STANDING_FAILING && hs_services_is_critical(in->result))
+        if (in->standing == HS_STANDING_DAMPED ||
+            (in->standing == HS_STANDING_FAILING && hs_services_is_critical(in->result)))
             health_group_add(&members, in->node);
     if (members.members_n == 0)
         return;

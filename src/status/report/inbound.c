@@ -5,6 +5,8 @@
  */
 #include "report_int.h"
 
+#include "hearsay/self_report.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -73,4 +75,16 @@ bool report_inbound_remedy(const struct hs_status_conf *conf, struct hs_status_r
                  "members' addresses",
                  t->denied_ip);
     return text[0] != '\0';
+}
+
+const struct hs_topo_node *report_excluded_member(const struct hs_published *own)
+{
+    const struct hs_topo *t = own->topo;
+    for (uint32_t i = 1; t->is_fleet && !own->conf.bus_allow.automatic && i < t->nodes_n; i++) {
+        const struct hs_topo_node *n = &t->nodes[i];
+        if (hs_self_report_counts(n) && n->ip[0] != '\0' &&
+            !hs_conf_may_dial(&own->conf.bus_allow, n->ip))
+            return n;
+    }
+    return NULL;
 }

@@ -13,5 +13,7 @@ bool report_gather_trouble(struct hs_events *w, struct hs_health_facts *f); /* r
 
 /* inbound.c: writes h->inbound_remedy, unless this node knows no cause. */
 bool report_inbound_remedy(const struct hs_status_conf *conf, struct hs_status_report *h);
+/* inbound.c: a fleet member that is up, and that bus-allow keeps from this node; or NULL. */
+const struct hs_topo_node *report_excluded_member(const struct hs_published *own);
 
 #endif

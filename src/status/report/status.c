@@ -58,6 +58,7 @@ static void add_process(struct hs_status_report *h, const struct hs_published *o
     f->silent_ms = now_ms - own->published_ms;
     f->save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0;
     f->save_file = c->cluster_config_file;
+    f->excluded = report_excluded_member(own);
     f->old_peer = own->topo->old_peer;
     f->save_error = own->save_error[0] != '\0' ? own->save_error : NULL;
 }

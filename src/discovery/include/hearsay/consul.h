@@ -64,6 +64,8 @@ void hs_consul_close(struct hs_consul *s);
 void hs_consul_refusal(struct hs_consul *s, char *text, size_t size);
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i);
 const char *hs_consul_counter_name(enum hs_consul_counter i);
+/* Whether a connection or a blocking query has recently found no room. Any thread. */
+bool hs_consul_is_full(const struct hs_consul *s);
 
 enum hs_consul_finding {
     HS_CONSUL_FAULTY,  /* a file that fails the whole directory */

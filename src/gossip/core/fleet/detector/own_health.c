@@ -35,8 +35,15 @@ static bool has_old_split(const struct hs_core *c)
 void fleet_troubled(struct hs_core *c)
 {
     struct own_health *h = &c->fleet.health;
+    int64_t until = c->now.mono.ms + TROUBLE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
 
-    h->troubled_until = c->now.mono.ms + TROUBLE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+    if (until - h->troubled_until > TROUBLE_BEATS * core_mesh_beat_ms(c)) {
+        for (uint32_t i = HS_TOPO_TROUBLES - 1; i > 0; i--)
+            h->troubles_at[i] = h->troubles_at[i - 1];
+        h->troubles_at[0] = c->now.mono.ms;
+        core_changed(c);
+    }
+    h->troubled_until = until;
     if (h->steady_at != 0 && !has_old_split(c))
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
 }
