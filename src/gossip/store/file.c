@@ -166,6 +166,11 @@ static int finish_rename(struct store_file *f, const char *suffix)
     return 0;
 }
 
+bool store_file_has_remains(const struct store_file *f)
+{
+    return find_remains(f).other[0] != '\0';
+}
+
 static int recover_if_empty(struct store_file *f)
 {
     struct stat st;

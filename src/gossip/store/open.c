@@ -72,7 +72,8 @@ static int load(struct hs_store *s, const char *path, int64_t now_ms, struct hs_
     if (rc != 0)
         return refuse_open(s, rc, why, why_n);
     int code = s->file.fd < 0 ? 0 : read_boot(s, now_ms, boot, why, why_n);
-    if (store_file_is_emptied(&s->file))
+    /* A member with services always leaves other files, so a lone empty file is a first start. */
+    if (store_file_is_emptied(&s->file) && (!s->is_cache || store_file_has_remains(&s->file)))
         s->found = HS_STORE_EMPTIED;
     if (code != 1 || !s->is_cache)
         return code;

@@ -119,6 +119,8 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
 int store_file_open_unwritable(struct store_file *f, int err);
 /* Whether the file is empty, although hearsayd has not created it so. */
 bool store_file_is_emptied(const struct store_file *f);
+/* Whether an earlier node has left other state files. */
+bool store_file_has_remains(const struct store_file *f);
 /* Renames the file to PATH.damaged, and locks a new one if it can. 0 or a negative errno. */
 int store_file_set_aside(struct store_file *f);
 /* The whole file, from hs_alloc(), NUL-terminated. 0 or a negative errno; *text

@@ -123,6 +123,9 @@ START_TEST(starts_without_a_save_neither_invent_nor_forget_damage)
 {
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
+    ck_assert_int_eq(unlink(path), 0);
+    write_state(""); /* as a deployment may create it */
+    ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
     write_state(ME);
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_DAMAGED);
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_EMPTIED);
