@@ -54,6 +54,9 @@ class FleetView(FleetCase):
         self.assertEqual(self.names(first, "--release", "0.1.0"), [])
         self.assertEqual([i["service"] for i in
                           report(first, "services", "--member", "odd")["instances"]], ["web"])
+        for slip in "first", "web", f"127.0.0.1:{first.port}":
+            self.assertIn("Nothing has changed", ctl(odd, "drain", slip).stderr)
+        self.assertEqual(self.names(odd, "--state", "drained"), [])
         self.assertEqual(ctl(odd, "drain", "disk swap").returncode, 0)
         self.wait(lambda: "drained (disk swap)" in ctl(first, "members").stdout)
         self.assertEqual(self.names(first, "--state", "drained"), ["odd"])

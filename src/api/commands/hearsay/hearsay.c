@@ -1,5 +1,6 @@
 /* hearsay.c - HEARSAY: what stock servers do not have. */
 #include "commands_int.h"
+#include "report.h"
 
 /* The store that this node speaks for tells how far it has replicated, so that
  * among replicas the one with the freshest data is elected first. */
@@ -75,14 +76,22 @@ void commands_hearsay_drain(struct call *c)
         commands_error(c->s, "ERR The reason may have at most %d bytes", DRAIN_REASON_MAX);
         return;
     }
+    if (c->argc == 3)
+        commands_arg_text(&c->argv[2], reason, sizeof(reason));
+    /* Other commands take a member or a service in this place. */
+    if (reason[0] != '\0' && (services_know_member(c->view->topo, &c->argv[2]) ||
+                              hs_catalog_find(c->view->topo, reason) != NULL)) {
+        commands_error(c->s,
+                       "ERR Nothing has changed: the reason is the name of a member or a "
+                       "service, but DRAIN affects all services of the node that receives it");
+        return;
+    }
     struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_DRAIN;
     r->base.cmd.is_drained = commands_arg_is(&c->argv[1], "drain");
     r->answer = answer_drain;
-    if (c->argc == 3)
-        commands_arg_text(&c->argv[2], reason, sizeof(reason));
     /* A repeated drain without a reason keeps its reason. */
     bool keeps = c->argc == 2 && r->base.cmd.is_drained && c->view->topo->nodes[0].is_drained;
     if (c->a->conf.explain_drain != NULL && !keeps)

@@ -30,6 +30,9 @@ size_t status_brief_size(const struct status_brief *b, const struct hs_topo *t);
 /* is_listed starts zeroed, and has an element for each node. */
 void status_brief_choose(const struct status_brief *b, const struct hs_topo *t, bool *is_listed);
 
+/* services.c: whether the word is a member's name, its address, or the start of its ID. */
+bool services_know_member(const struct hs_topo *t, const struct hs_arg *a);
+
 /* why_services.c */
 /* Whether the member reports a problem of its own, or has a failing instance. */
 bool why_has_faults(const struct hs_topo *t, const struct hs_topo_node *n);

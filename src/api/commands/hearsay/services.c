@@ -49,7 +49,7 @@ static bool is_member(const struct hs_topo_node *n, const struct hs_arg *a)
            (a->n >= ID_PREFIX_MIN && a->n <= HS_ID_LEN && memcmp(a->p, n->id.hex, a->n) == 0);
 }
 
-static bool knows_member(const struct hs_topo *t, const struct hs_arg *a)
+bool services_know_member(const struct hs_topo *t, const struct hs_arg *a)
 {
     for (uint32_t i = 0; i < t->nodes_n; i++)
         if (is_member(&t->nodes[i], a))
@@ -125,7 +125,8 @@ static const char *read_question(const struct listing *l, struct question *q)
         narrow_to_member(q);
     if (!hs_catalog_can_answer(q->topo, is_named ? name : NULL))
         return HS_CATALOG_NO_LIST;
-    bool is_known = q->member == NULL || q->node != HS_NIL || knows_member(q->topo, q->member);
+    bool is_known =
+        q->member == NULL || q->node != HS_NIL || services_know_member(q->topo, q->member);
     return is_known ? NULL : "no member has that name, address or ID";
 }
 
