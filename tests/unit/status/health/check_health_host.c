@@ -15,7 +15,8 @@ START_TEST(a_saturated_owner_differs_from_a_starved_process)
 
     ck_assert_ptr_nonnull(t);
     t->is_fleet = t->has_list = true;
-    t->nodes[t->nodes_n++] = (struct hs_topo_node){.master = HS_TOPO_NONE, .zone = ""};
+    t->nodes[t->nodes_n++] =
+        (struct hs_topo_node){.master = HS_TOPO_NONE, .nodename = "", .zone = ""};
     hs_health_assess(&facts, &node, &report);
     ck_assert_uint_eq(report.problems_n, 0);
     facts.threads.owner_percent = 97;
