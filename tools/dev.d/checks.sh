@@ -216,7 +216,7 @@ fuzz_one() {
 # break something in build-fuzz/NAME-crash-*: both belong in the corpus. 0 seconds: the
 # corpus alone.
 verb_fuzz() {
-    local which=${1:-all} seconds=${2:-60} names=() running=() name passed=0 failed=0
+    local which=${1:-all} seconds=${2:-60} names=() name passed=0 failed=0
     [[ $seconds =~ ^[0-9]+$ ]] || die "fuzz takes a name and a number of seconds, not '$seconds'"
     need_dev
     mapfile -t names < <(find tests/fuzz -name 'fuzz_*.c' -printf '%f\n' 2>/dev/null |
@@ -233,11 +233,12 @@ verb_fuzz() {
         die "the fuzz targets do not build (above)"
     for name in "${names[@]}"; do
         while [ "$(jobs -rp | wc -l)" -ge "$JOBS" ]; do sleep 0.2; done
-        fuzz_one "$name" "$seconds" &
-        running+=($!)
+        rm -f "build-fuzz/$name.passed"
+        { fuzz_one "$name" "$seconds" && touch "build-fuzz/$name.passed"; } &
     done
+    wait # bash forgets the status of a job once its pid is used again
     for name in "${names[@]}"; do
-        if wait "${running[$((passed + failed))]}"; then
+        if [ -e "build-fuzz/$name.passed" ]; then
             echo "$name: passed, $(grep -Eo '^Done [0-9]+ runs' "build-fuzz/$name.log" || true)"
             passed=$((passed + 1))
         else
