@@ -24,7 +24,7 @@ class Libraries(FleetCase):
         (value, count, names), = got.pop("replies")
         self.assertEqual((value, count, len(names)), ("v1", 3, 3))
         self.assertEqual(got, {"members": 3, "confirmed": 3, "subscribers": 3, "missing": [],
-                               "truncated": 0, "unanswered": []})
+                               "truncated": 0, "unanswered": [], "unasked": []})
 
     def node_js(self, check):
         script = os.path.join(os.environ["HS_NODE_MODULES"], "asks.js")
