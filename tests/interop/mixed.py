@@ -62,6 +62,10 @@ def slots_of(view: process.NodeView) -> typing.Iterator[int]:
         yield from range(int(first), int(last or first) + 1)
 
 
+def masters_in(view: typing.Dict[str, process.NodeView]) -> typing.Dict[str, str]:
+    return {i: seen.master for i, seen in view.items()}
+
+
 class Mixed(harness.Cluster):
     """data: the server that holds keys; other: one that holds none. With stock_only a stock
     server plays each hearsayd: what fails then too is no fault of ours."""
@@ -288,7 +292,8 @@ class Mixed(harness.Cluster):
                       {"unixsocket": lambda n: n.dir / "sock"}, port=node.port)
         reader.inside = own_network() or ()
         wanted = None
-        while wanted != self.nodes[0].view():  # a replica may move at any time
+        # A replica may move at any time, and the two nodes hear of that at different times.
+        while wanted != self.nodes[0].view() or masters_in(wanted) != masters_in(node.view()):
             wanted = self.nodes[0].view()
             node.call("CLUSTER", "SAVECONFIG")
             shutil.copy(node.nodes_conf, reader.nodes_conf)
