@@ -4,6 +4,7 @@ GENTLE orders may cost no acknowledged write. ROUGH ones are failures, and order
 vote.
 """
 import contextlib
+import re
 import time
 import typing
 
@@ -288,6 +289,19 @@ ROUGH: typing.Tuple[typing.Callable[[Orders], Told], ...] = (
     Orders.cut, Orders.join)
 
 
+def close_slots_of_replicas(cluster: Mixed, orders: Orders) -> None:
+    """Valkey replicates SETSLOT, so a failed move can leave a slot open on a replica alone.
+    redis-cli cannot fix that, and only the replica's master accepts the command."""
+    servers = {n.id: n for n in cluster.nodes if n.name[0] == "s"}
+    for node in servers.values():
+        master = servers.get(node.me().master)
+        if master is None or "[" in master.call("CLUSTER", "NODES"):
+            continue
+        for slot in re.findall(r"\[(\d+)-", node.call("CLUSTER", "NODES")):
+            said = master.text("CLUSTER", "SETSLOT", slot, "STABLE")
+            orders.tell(f"{master.name} closes slot {slot} for {node.name}: {said}")
+
+
 def mend(cluster: Mixed, orders: Orders) -> None:
     """What an operator does after trouble: has redis-cli look, and put open slots in order."""
     entry = next(n for n in cluster.nodes if n.name[0] == "s")
@@ -298,4 +312,5 @@ def mend(cluster: Mixed, orders: Orders) -> None:
             "" if status == 0 else f", {gist(said)}"))
         if status == 0:
             return
+        close_slots_of_replicas(cluster, orders)
         time.sleep(1)
