@@ -71,11 +71,13 @@ class Playbook(lib.Case):
     def test_a_fleets_run_ends_with_the_batch_of_a_lost_or_failed_host(self):
         seed = self.start_member()
         member = self.start_member(seed)
-        for fault, host in (UNREACHABLE, "m3"), ("work=false", "m3"), (UNREACHABLE, "s1"):
+        for fault, host in (UNREACHABLE, "m3"), ("work=false", "m3"), ("work=false", "s1"):
             with self.subTest(fault=fault, host=host):
                 succeeded, batches = self.play(self.fleet(seed, member, **{host: fault}))
                 self.assertFalse(succeeded, self.log)
                 self.assertIn(host, batches[-1], self.log)
+        # No seed restarts while another seed is lost.
+        self.assertEqual(self.play(self.fleet(seed, member, s1=UNREACHABLE)), (False, []), self.log)
 
     def test_the_final_check_passes_over_seeds_that_are_down(self):
         seed = self.start_member()
