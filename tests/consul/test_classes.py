@@ -31,7 +31,7 @@ CHECK = {field: ({**HTTP, "FailuresBeforeCritical": 9}, value) for field, value 
 CHECK.update(TTL=({"TTL": "1h"}, "2h"), GRPC=(TLS, f"{host(9)}:2"), GRPCUseTLS=(TLS, True),
              TCP=({"TCP": ":1", "Interval": "1h"}, ":2"),
              TCPUseTLS=({"TCP": ":1", "Interval": "1h"}, True),
-             Status=({"TTL": "1h"}, "passing"))  # the file has no initial status of a probe
+             Status=({"TTL": "1h"}, "passing"))  # a probe would replace the initial status
 
 
 def routes(*sections):
@@ -74,10 +74,11 @@ class Classes(RealCase):
 
     def test_fields_behave_as_their_class_says(self):
         def saved(node, owner, body):
-            """The file of registrations after this one, or else the error."""
+            """The file of registrations after this one and the statuses, or else the error."""
             node.api.register(Name="web")
             code, _, text = node.api.call("PUT", f"agent/{owner}/register", body)
             text = self.registrations(node).read_text() if code == 200 else f"{code} {text}"
+            text += str([check["Status"] for check in node.api.get("agent/checks").values()])
             for kind, path in ("check", "agent/checks"), ("service", "agent/services"):
                 for name in node.api.get(path):
                     node.api.put(f"{kind}/deregister/{name}")
