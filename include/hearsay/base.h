@@ -226,7 +226,7 @@ void hs_limit_heap_pages(void);
 void hs_limit_thread_stacks(void);
 /* Discards n bytes of an allocation: the whole pages among them return to the kernel. */
 void hs_forget(void *p, size_t n);
-/* Returns this thread's free heap memory to the kernel. Takes several microseconds. */
+/* Returns this thread's free heap memory to the kernel. Can take half a millisecond. */
 void hs_forget_freed(void);
 /* Makes the whole pages among n bytes resident, which is cheaper than a page fault for each. Keeps
  * their contents. Does nothing before Linux 5.14. */

@@ -4,8 +4,6 @@
  */
 #include "owner_int.h"
 
-enum { LONG_MS = 1000 }; /* unused memory is released before a sleep of this length */
-
 static bool has_work(struct hs_owner *o)
 {
     if ((atomic_load(&o->stop) && !o->is_flushing) || owner_rewrites_ready(o) ||
@@ -55,8 +53,6 @@ static int64_t idle_ms(const struct hs_owner *o)
 /* An inline reactor gets its turn even if `ms` is 0, so that a busy owner cannot starve it. */
 static void rest(struct hs_owner *o, int64_t ms)
 {
-    if (ms >= LONG_MS)
-        hs_forget_freed();
     if (o->conf.inline_reactor)
         hs_inline_wait(o->net, ms);
     else if (ms > 0)

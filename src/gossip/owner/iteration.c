@@ -264,7 +264,7 @@ static void forget_unused(struct hs_owner *o)
     o->forgot_ms = o->now.mono.ms;
     owner_chunks_forget(&o->chunks);
     owner_deliveries_forget(&o->log);
-    hs_forget_freed(); /* a large fleet never lets the owner sleep for long */
+    hs_forget_freed();
     for (uint32_t r = 0; r < o->ports_n; r++) {
         hs_out_ring_forget(o->ports[r].ends.out);
         hs_frame_ring_forget(o->ports[r].ends.frames);
