@@ -21,6 +21,8 @@ enum hs_health_code {
 };
 
 const char *hs_health_code_name(enum hs_health_code c);
+/* HS_HEALTH_CODES if this release lacks the code. */
+enum hs_health_code hs_health_code_named(const char *name);
 const char *hs_health_title(enum hs_health_code c);
 const char *hs_health_remedy(enum hs_health_code c);
 /* NULL unless the problem travels to the other members of a fleet. */

@@ -228,6 +228,7 @@ struct hs_topo {
     /* Unix ms since which the local fleet member has stalled or lost contact HS_TOPO_TROUBLES
      * times, or 0. */
     int64_t troubles_since_ms;
+    int64_t pauses_since_ms; /* Unix ms at which its last stall but one ended, or 0 */
     /* The local fleet member is held down, and members fall silent. Its link has probably failed
      * again, so it may not reach the members that are still `ok`. */
     bool doubts_reach;

@@ -218,15 +218,34 @@ class OtherMembers(Hosts):
         self.wait(lambda: "such as 10.0.0.5:" in problems(node).get("members-excluded", ""))
 
     def test_a_member_names_its_own_repeated_pauses(self):
-        *others, pausing = nodes = self.fleet("aaaa")
-        for _ in range(3):
-            self.assertNotIn("contact-flaps", problems(pausing))
+        first, *_, pausing = nodes = self.fleet("aaaa")
+        pausing_id = my_id(pausing)
+        for _ in range(2):
+            self.assertNotIn("process-pauses", problems(pausing))
             pausing.process.send_signal(signal.SIGSTOP)
-            self.wait(lambda: "fail" in states(others[0]).values())
+            self.wait(lambda: "fail" in states(first).values())
             time.sleep(1.5)  # the verdict can precede the node timeout
             pausing.process.send_signal(signal.SIGCONT)
-            self.wait(lambda: "fail" not in states(others[0]).values())
-        self.wait(lambda: "contact-flaps" in problems(pausing))
+            self.wait(lambda: "fail" not in states(first).values())
+        self.wait(lambda: "process-pauses" in problems(pausing))
+        self.assertEqual(["process-pauses" in problems(node) for node in nodes], [0, 0, 0, 1])
+        last_report = "last reported that the process keeps pausing (process-pauses)"
+        self.wait(lambda: last_report in ctl(first, "why", pausing_id).stdout, 60)
+        pausing.process.kill()
+        self.wait(lambda: states(first)[pausing_id] == "fail")
+        self.assertIn(last_report, ctl(first, "why", pausing_id).stdout)
+
+    def test_a_member_names_its_own_flapping_link(self):
+        first, *_, flapping = nodes = self.fleet("aaaa")
+        for _ in range(3):
+            self.assertNotIn("contact-flaps", problems(flapping))
+            firewall(flapping.place, "drop")
+            self.wait(lambda: "fail" in states(first).values())
+            time.sleep(3)  # the member's own health falls later than the verdict
+            firewall(flapping.place, "accept")
+            self.wait(lambda: "fail" not in states(first).values())
+            time.sleep(3)  # a shorter recovery would belong to the same outage
+        self.wait(lambda: "contact-flaps" in problems(flapping))
         self.assertEqual(["contact-flaps" in problems(node) for node in nodes], [0, 0, 0, 1])
 
     def test_inbound_loss_is_found_on_busy_links(self):

@@ -388,4 +388,10 @@ static inline void core_want_sync(struct hs_core *c)
     c->hdr_due = true;
 }
 
+/* Converts monotonic ms to Unix ms. 0, which means "never", stays 0. */
+static inline int64_t wall_of(const struct hs_core *c, int64_t mono_ms)
+{
+    return mono_ms == 0 ? 0 : mono_ms + c->wall_ahead_ms;
+}
+
 #endif

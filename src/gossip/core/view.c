@@ -80,12 +80,6 @@ void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open,
         *strings += is_used(c, i) ? texts_size(c, i) : 0;
 }
 
-/* Converts monotonic ms to Unix ms. 0, which means "never", stays 0. */
-static int64_t wall_of(const struct hs_core *c, int64_t mono_ms)
-{
-    return mono_ms == 0 ? 0 : mono_ms + c->wall_ahead_ms;
-}
-
 static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
                        struct hs_topo_node *n)
 {

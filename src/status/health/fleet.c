@@ -25,21 +25,13 @@ void health_put_examples(struct hs_buffer *out, const struct hs_topo *t,
     hs_buffer_puts(out, g->members_n > HS_CENSUS_EXAMPLES ? ", ..." : "");
 }
 
-static enum hs_health_code code_named(const char *name)
-{
-    enum hs_health_code code = 0;
-    while (code < HS_HEALTH_CODES && strcmp(hs_health_code_name(code), name) != 0)
-        code++;
-    return code;
-}
-
 /* A later release may have codes that this release lacks. */
 static void add_problem(struct assessment *a, const struct hs_census_group *g,
                         const struct hs_topo_node *subject)
 {
     char text[HS_HEALTH_TEXT_LEN], remedy[HS_HEALTH_REMEDY_LEN];
     struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
-    enum hs_health_code code = code_named(g->word);
+    enum hs_health_code code = hs_health_code_named(g->word);
     const char *summary = code < HS_HEALTH_CODES ? hs_health_own_summary(code) : NULL;
 
     hs_buffer_printf(&out, "%s (%s) on %u member%s: ", summary != NULL ? summary : "a problem",

@@ -100,14 +100,22 @@ static void judge_clock(struct assessment *a)
         odd->others_n, odd->others_n == 1 ? "" : "s");
 }
 
+static bool is_recent(const struct hs_topo *t, int64_t at_ms)
+{
+    return at_ms != 0 && t->taken_ms - at_ms < TROUBLES_MS;
+}
+
 static void judge_contact(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
-    if (t->troubles_since_ms != 0 && t->taken_ms - t->troubles_since_ms < TROUBLES_MS &&
-        t->nodes_n >= TROUBLES_MEMBERS_MIN)
+    if (is_recent(t, t->pauses_since_ms))
+        health_add(
+            a, HS_HEALTH_PROCESS_PAUSES, NULL,
+            "this process has paused for about the node timeout or longer, twice within %d minutes",
+            TROUBLES_MS / 60000);
+    else if (is_recent(t, t->troubles_since_ms) && t->nodes_n >= TROUBLES_MEMBERS_MIN)
         health_add(a, HS_HEALTH_CONTACT_FLAPS, NULL,
-                   "this member has lost contact with its neighbours, or has paused, %d times "
-                   "within %d minutes",
+                   "this member has lost contact with its neighbours %d times within %d minutes",
                    HS_TOPO_TROUBLES, TROUBLES_MS / 60000);
     if (a->facts->excluded != NULL)
         health_add(a, HS_HEALTH_MEMBERS_EXCLUDED, NULL,

@@ -3,6 +3,8 @@
 
 #include "hearsay/base.h"
 
+#include <string.h>
+
 static const struct {
     const char *name;
     enum hs_health_severity severity;
@@ -34,6 +36,14 @@ const char *hs_health_code_name(enum hs_health_code c)
 {
     HS_ASSERT(c < HS_HEALTH_CODES);
     return problems[c].name;
+}
+
+enum hs_health_code hs_health_code_named(const char *name)
+{
+    enum hs_health_code code = 0;
+    while (code < HS_HEALTH_CODES && strcmp(hs_health_code_name(code), name) != 0)
+        code++;
+    return code;
 }
 
 const char *hs_health_title(enum hs_health_code c)

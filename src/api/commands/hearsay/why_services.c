@@ -1,4 +1,4 @@
-/* why_services.c - the part of HEARSAY WHY about a member's drain and its failing checks. */
+/* why_services.c - the part of HEARSAY WHY about a member's drain, checks and last report. */
 #include "report.h"
 
 #include "hearsay/catalog.h"
@@ -37,6 +37,20 @@ static void put_failing(struct hs_buffer *out, const struct hs_topo *t, uint32_t
         hs_buffer_printf(out, " and %u more", n - NAMED_MAX);
 }
 
+/* The health report omits the problems of a member that is not up, because they may be outdated.
+ * They often explain the member's failure. */
+static void put_last_report(struct hs_buffer *out, const struct hs_topo_node *n)
+{
+    const char *rest = hs_self_report_of(n).problems;
+    char name[HS_PROBLEM_CODE_SIZE];
+    for (uint32_t i = 0; hs_self_report_next(&rest, name); i++) {
+        enum hs_health_code code = hs_health_code_named(name);
+        const char *summary = code < HS_HEALTH_CODES ? hs_health_own_summary(code) : NULL;
+        hs_buffer_printf(out, "%s that %s (%s)", i == 0 ? ". The member last reported" : ", and",
+                         summary != NULL ? summary : "it has a problem", name);
+    }
+}
+
 void why_services(struct hs_buffer *out, const struct hs_topo *t, uint32_t ix)
 {
     const char *reason = hs_catalog_drain_reason(t, ix);
@@ -44,6 +58,8 @@ void why_services(struct hs_buffer *out, const struct hs_topo *t, uint32_t ix)
         return;
     if (hs_topo_member_state(&t->nodes[ix]) == HS_MEMBER_OK)
         put_failing(out, t, ix);
+    else
+        put_last_report(out, &t->nodes[ix]);
     if (t->nodes[ix].is_drained)
         hs_buffer_printf(out,
                          "%sThe member is drained%s%s%s, so its instances are out of rotation. Run "

@@ -224,9 +224,8 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
     t->confirmations = is_slotless(c) ? fleet_quorum(c, SELF) : 0;
     t->seeds = f->join.results;
     t->is_unhealthy = f->health.is_unhealthy;
-    int64_t troubles_at = f->health.troubles_at[HS_TOPO_TROUBLES - 1];
-
-    t->troubles_since_ms = troubles_at == 0 ? 0 : troubles_at + c->wall_ahead_ms;
+    t->troubles_since_ms = wall_of(c, f->health.troubles_at[HS_TOPO_TROUBLES - 1]);
+    t->pauses_since_ms = wall_of(c, f->health.stalls_at[1]);
     t->doubts_reach = f->doubts_reach;
     t->address_source = f->address.is_announced ? HS_ADDRESS_ANNOUNCED : f->address.source;
     memcpy(t->local_ip, f->address.ip, HS_IP_LEN);

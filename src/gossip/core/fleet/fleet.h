@@ -64,16 +64,18 @@ struct own_health {
     uint32_t bad_beats_n;   /* in a row, in which this node was unhealthy or split off */
     uint32_t apart_beats_n; /* in a row, in which only unhealthy neighbours replied, and in time */
     bool is_unhealthy;
-    int64_t refutes_until;                 /* bad health delays no refutation until then */
-    int64_t troubled_until;                /* a verdict about this node is believed until then */
-    int64_t troubles_at[HS_TOPO_TROUBLES]; /* when the last troubles began, the newest first */
-    int64_t stalled_until;                 /* the same, if the trouble is a stall */
-    uint64_t suspected_version;            /* the last record of this node that was suspected, */
-    int64_t suspected_at;                  /* and when this node first heard of that */
-    uint64_t counted_version; /* verdicts up to this version do not count as failures */
-    int64_t failed_at;        /* the last verdict that counted, or 0 */
-    int64_t steady_at;        /* the end of the hold, or 0 */
-    int64_t announced_at;     /* steady_at as of the current record */
+    int64_t refutes_until;      /* bad health delays no refutation until then */
+    int64_t troubled_until;     /* a verdict about this node is believed until then */
+    int64_t stalled_until;      /* the same, if the trouble is a stall */
+    uint64_t suspected_version; /* the last record of this node that was suspected, */
+    int64_t suspected_at;       /* and when this node first heard of that */
+    uint64_t counted_version;   /* verdicts up to this version do not count as failures */
+    int64_t failed_at;          /* the last verdict that counted, or 0 */
+    int64_t steady_at;          /* the end of the hold, or 0 */
+    int64_t announced_at;       /* steady_at as of the current record */
+    /* For the health report: when the last troubles began, and when the last stalls ended. The
+     * newest come first. */
+    int64_t troubles_at[HS_TOPO_TROUBLES], stalls_at[2];
 };
 
 enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT };

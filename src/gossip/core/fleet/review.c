@@ -86,8 +86,12 @@ int64_t core_fleet_tick_at(const struct hs_core *c)
 void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
 {
     if (stall_ms >= c->conf.node_timeout_ms - core_mesh_beat_ms(c) / 2) {
+        struct own_health *h = &c->fleet.health;
+
         fleet_troubled(c);
-        c->fleet.health.stalled_until = c->fleet.health.troubled_until;
+        h->stalled_until = h->troubled_until;
+        h->stalls_at[1] = h->stalls_at[0];
+        h->stalls_at[0] = c->now.mono.ms;
     }
     /* A longer stall closes the links, so it leaves no backlog. */
     if (stall_ms >= c->conf.node_timeout_ms &&
