@@ -91,6 +91,15 @@ class Causes(Hosts):
         self.expect("no-host")
 
 
+class SlowPath(Hosts):
+    def test_a_long_round_trip_is_not_taken_for_a_wrong_mtu(self):
+        node, far = self.fleet("aa", LossySwitch(0.3, 0, 0))
+        far_id = my_id(far)
+        firewall(far.place, "ip length > 100 drop")  # as a full queue drops the large packets
+        self.wait(lambda: states(node)[far_id] != "ok")
+        self.assertRegex(ctl(node, "why", far_id).stdout, r"slow-path\n.*a round trip takes \d+ ms")
+
+
 class CausesWithIpv6(Causes):
     ipv6 = True
 

@@ -22,6 +22,9 @@ static const struct {
                         "Restore the route. 'ip route get ADDRESS' shows the choice of a host"},
     [CAUSE_NO_HOST] = {"no-host", "Check that the host is running, connected, and still has that "
                                   "address. If a router has sent the report, check its routes too"},
+    [CAUSE_SLOW_PATH] = {"slow-path",
+                         "Look for a full link or a detour, first at that host. If the distance is "
+                         "real, raise cluster-node-timeout on all members"},
     [CAUSE_LARGE_PACKETS] = {"large-packets",
                              "Check the MTU of the path, and of any tunnel. A full or very lossy "
                              "link, or a stalled owner thread of the peer, has the same effect"},

@@ -16,6 +16,7 @@ enum link_cause {
     CAUSE_REJECTED,
     CAUSE_NO_ROUTE,
     CAUSE_NO_HOST,
+    CAUSE_SLOW_PATH,
     CAUSE_LARGE_PACKETS,
     CAUSE_HANDSHAKE,
     CAUSE_OTHER_NODE,
@@ -30,7 +31,8 @@ struct link_probe {
     struct hs_node_id id;
     char ip[HS_IP_LEN];
     uint16_t port;
-    bool pings; /* the peer is not ok */
+    bool pings;             /* the peer is not ok */
+    uint32_t round_trip_ms; /* of TCP's handshake */
     struct hs_link_test result;
 };
 

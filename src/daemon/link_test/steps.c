@@ -17,6 +17,7 @@ enum {
     CONNECT_MS = 3400, /* the kernel gives up ARP after 3 s */
     ATTEMPT_MS = 150,
     STOP_MS = 50,
+    SLOW_MS = LINK_TEST_REPLY_MS / 4, /* a PING over TLS takes several round trips */
     ICMP6_POLICY_FAILED = 5,
 };
 
@@ -153,21 +154,33 @@ static bool connects(struct link_probe *p, int fd, int err)
     return true;
 }
 
+/* On such a path, the time limit of a later step says nothing about the peer. */
+static bool blames_delay(struct link_probe *p)
+{
+    if (p->round_trip_ms < SLOW_MS)
+        return false;
+    link_probe_end(p, CAUSE_SLOW_PATH,
+                   "the host accepts the connection, but a round trip takes %u ms",
+                   p->round_trip_ms);
+    return true;
+}
+
 /* The kernel accepts a connection by itself, but only the process closes it. This step needs
  * neither a key nor a large packet. An unacknowledged FIN has not reached that kernel. */
 static bool reacts(struct link_probe *p, int fd)
 {
+    p->round_trip_ms = hs_tcp_sample_of(fd).rtt_min_us / 1000;
     shutdown(fd, SHUT_WR);
     if (await(p, fd, POLLIN, LINK_TEST_REPLY_MS))
         return true;
-    if (hs_tcp_sample_of(fd).unacked_n > 0)
-        link_probe_end(p, CAUSE_DROPPED,
-                       "the host accepts the connection, but later packets are dropped");
-    else
+    if (hs_tcp_sample_of(fd).unacked_n == 0)
         link_probe_end(p, CAUSE_HUNG,
                        "the host accepts the connection, but the process hangs: it has not reacted "
                        "within %d s",
                        LINK_TEST_REPLY_MS / 1000);
+    else if (!blames_delay(p))
+        link_probe_end(p, CAUSE_DROPPED,
+                       "the host accepts the connection, but later packets are dropped");
     return false;
 }
 
@@ -185,6 +198,13 @@ static bool reaches_process(struct link_probe *p)
     return ok;
 }
 
+static void explain_silence(struct link_probe *p)
+{
+    if (!blames_delay(p))
+        link_probe_end(p, CAUSE_LARGE_PACKETS,
+                       "the process reacts to small packets, but a PING of 2 kB gets no reply");
+}
+
 static void ping(struct link_probe *p)
 {
     struct seed s = {.cport = p->port};
@@ -197,16 +217,16 @@ static void ping(struct link_probe *p)
     bool answers = join_ask_bus(&p->asker, &s, "") || s.has_left;
 
     if (s.is_silent)
-        link_probe_end(p, CAUSE_LARGE_PACKETS,
-                       "the process reacts to small packets, but a PING of 2 kB gets no reply");
+        explain_silence(p);
     else if (!answers)
-        link_probe_end(p, CAUSE_HANDSHAKE, "the process runs, but the handshake fails: %s", s.why);
+        link_probe_end(p, CAUSE_HANDSHAKE, "a process has the port, but the handshake fails: %s",
+                       s.why);
     else if (s.has_other_name)
         link_probe_end(p, CAUSE_OTHER_NODE, "a node with another cluster-name answers");
     else if (memcmp(&s.id, &p->id, HS_ID_LEN) != 0)
         link_probe_end(p, CAUSE_OTHER_NODE, "another node answers, with the ID %.*s", HS_ID_LEN,
                        s.id.hex);
-    else
+    else if (!blames_delay(p))
         link_probe_end(p, CAUSE_NONE,
                        "the node answers a PING. The fault has ended, comes and goes, or lies "
                        "between other hosts");
