@@ -83,7 +83,8 @@ void commands_hearsay_drain(struct call *c)
                               hs_catalog_find(c->view->topo, reason) != NULL)) {
         commands_error(c->s,
                        "ERR Nothing has changed: the reason is the name of a member or a "
-                       "service, but DRAIN affects all services of the node that receives it");
+                       "service, but DRAIN affects all services of the node that receives it. "
+                       "Send it to the member to drain, without a reason or with a longer one");
         return;
     }
     struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
