@@ -103,6 +103,14 @@ class SlowPath(Hosts):
 class CausesWithIpv6(Causes):
     ipv6 = True
 
+    def test_services_finds_a_member_by_each_form_of_its_address(self):
+        self.fleet("a")
+        node = self.start(self.switch.host(), "--service", "web 80 none")
+        self.wait(lambda: "web" in ctl(node, "services", "--member", "fd00::2").stdout)
+        for address in "fd00::2:6379", "[fd00::2]:6379":
+            self.assertIn("web", ctl(node, "services", "--member", address).stdout)
+        self.assertIn("no member", ctl(node, "services", "--member", "[fd00::2]:1").stderr)
+
 
 class Conditions(Hosts):
     def test_a_flood_of_questions_makes_one_test(self):

@@ -40,12 +40,23 @@ static int state_named(const struct hs_arg *name)
 
 enum { ID_PREFIX_MIN = 8 }; /* as hearsayctl shows an ID */
 
+/* An IPv6 address may have brackets. */
+static bool is_address(const struct hs_topo_node *n, const struct hs_arg *a)
+{
+    char text[HS_HEALTH_ADDRESS_LEN + 2];
+    size_t ip_n = strlen(n->ip);
+    bool has_brackets = a->n > 0 && a->p[0] == '[';
+
+    if (a->n <= ip_n + has_brackets || memcmp(a->p + has_brackets, n->ip, ip_n) != 0)
+        return false;
+    snprintf(text, sizeof(text), has_brackets ? "[%s]:%u" : "%s:%u", n->ip,
+             n->port != 0 ? n->port : n->tls_port);
+    return commands_arg_is(a, text);
+}
+
 static bool is_member(const struct hs_topo_node *n, const struct hs_arg *a)
 {
-    size_t ip_n = strlen(n->ip);
-    bool has_port = a->n > ip_n && a->p[ip_n] == ':' && memcmp(a->p, n->ip, ip_n) == 0 &&
-                    commands_arg_is(a, hs_health_address(n, (char[HS_HEALTH_ADDRESS_LEN]){0}));
-    return has_port || commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
+    return is_address(n, a) || commands_arg_is(a, n->nodename) || commands_arg_is(a, n->ip) ||
            (a->n >= ID_PREFIX_MIN && a->n <= HS_ID_LEN && memcmp(a->p, n->id.hex, a->n) == 0);
 }
 
