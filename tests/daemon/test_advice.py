@@ -55,6 +55,8 @@ class RecentTrouble(FleetCase):
             self.settle([node, crashing.start()])
         self.wait(lambda: named(node, "member-flapping") == [my_id(crashing)])
         self.assertNotIn("+fail", events(node))
+        self.assertIn("up: there are no failure reports",
+                      node.call("HEARSAY", "WHY", my_id(crashing)))
 
     def test_planned_restarts_and_leaves_are_no_trouble(self):
         node, other = self.cluster(2, "--fleet", "advice")

@@ -34,8 +34,9 @@ void status_brief_choose(const struct status_brief *b, const struct hs_topo *t, 
 bool services_know_member(const struct hs_topo *t, const struct hs_arg *a);
 
 /* why_services.c */
-/* Whether the member reports a problem of its own, or has a failing instance. */
-bool why_has_faults(const struct hs_topo *t, const struct hs_topo_node *n);
+/* Whether the member has a problem in its own report or in this one, or a failing instance. */
+bool why_has_faults(const struct hs_topo *t, const struct hs_topo_node *n,
+                    const struct hs_health_report *r);
 /* Appends sentences to an explanation. */
 void why_services(struct hs_buffer *out, const struct hs_topo *t, uint32_t ix);
 

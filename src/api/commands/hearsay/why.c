@@ -115,7 +115,7 @@ static void explain_ok(const struct question *q, struct hs_buffer *t)
         explain_silence(q, t);
     else
         hs_buffer_printf(t, "%s: there are no failure reports",
-                         why_has_faults(q->topo, q->node) ? "up" : "healthy");
+                         why_has_faults(q->topo, q->node, &q->health->report) ? "up" : "healthy");
 }
 
 /* The worst problem of the node; NULL if it works. */

@@ -10,9 +10,13 @@ static bool fails(const struct hs_service *s)
     return s->result != HS_CHECK_PASSED && s->result != HS_CHECK_MAINTENANCE;
 }
 
-bool why_has_faults(const struct hs_topo *t, const struct hs_topo_node *n)
+bool why_has_faults(const struct hs_topo *t, const struct hs_topo_node *n,
+                    const struct hs_health_report *r)
 {
     struct hs_service s;
+    for (uint32_t i = 0; t->is_fleet && i < r->problems_n; i++)
+        if (r->problems[i].subject == n)
+            return true;
     for (uint32_t i = 0; hs_catalog_instance_at(t, (uint32_t)(n - t->nodes), i, &s); i++)
         if (fails(&s))
             return true;
