@@ -72,6 +72,7 @@ struct hs_health_facts {
     bool owes_list;     /* a fleet member or DNS server, which cannot answer without the list */
     int64_t silent_ms, save_waits_ms;   /* age of the snapshot; age of the pending save, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
+    int save_errno;                     /* or 0 */
     const char *join_error;     /* why the last `join` attempt failed; NULL or "" for none */
     const char *inbound_remedy; /* for a known reason why no peer can connect; or NULL */
     uint16_t other_port; /* this node's port, if that is not 6379 but a seed's port is; or 0 */

@@ -85,6 +85,7 @@ struct hs_published {
     int64_t save_waits_ms; /* monotonic start of the pending save; 0 if none */
     int64_t published_ms;  /* monotonic */
     char save_error[128];
+    int save_errno;
     int64_t started_ms; /* Unix ms */
     hs_mono started_at; /* for the uptime, which no step of the wall clock changes */
     uint64_t version;   /* increases with every publication, even if only times changed */

@@ -77,8 +77,9 @@ uint64_t hs_store_saved(const struct hs_store *s);
 uint64_t hs_store_failures(const struct hs_store *s);
 /* Whether a save of a cache is so late that nobody should wait for it. Always false otherwise. */
 bool hs_store_hangs(struct hs_store *s);
-/* The cause of the last save's failure, or "" if it succeeded. A hanging save counts as failed. */
-void hs_store_error(struct hs_store *s, char *text, size_t n);
+/* The cause of the last save's failure, or "" if it succeeded. A hanging save counts as failed.
+ * Returns the errno of a save that has ended, or 0. */
+int hs_store_error(struct hs_store *s, char *text, size_t n);
 
 /* Owner thread: runs other blocking disk work on the store thread, between saves. Do not call again
  * until hs_store_asked() has counted the task. */

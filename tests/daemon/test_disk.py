@@ -5,12 +5,19 @@
 import contextlib
 import os
 import pathlib
+import resource
 
 import lib
 from lib.daemon import WALL, Node, StoppedThread, with_mounts
 from lib.fleet_case import FleetCase, join, my_id, states
+from lib.resp import Error
 
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
+
+
+def causes(status):
+    return [code for code in ("disk-full", "dir-unwritable", "no-descriptors")
+            if code in str(status)]
 
 
 class FullDisk(lib.Case):
@@ -127,11 +134,26 @@ class FleetDisk(FleetCase):
         self.assertIn("Cannot save", node.start().read_log())
 
     def test_a_new_member_joins_with_a_full_or_read_only_disk(self):
-        for script in '; cat /dev/zero >"$1/ballast" || true', '; mount -o remount,ro "$1"':
+        for cause, script in (("disk-full", '; cat /dev/zero >"$1/ballast" || true'),
+                              ("dir-unwritable", '; mount -o remount,ro "$1"')):
             seed, node = self.pair()
             self.start_on(MOUNT + script, node)
             self.settle([seed, node])
+            self.wait(lambda n=node, c=cause: causes(n.call("HEARSAY", "STATUS")) == [c])
             self.assertEqual(node.stop(), 0)
+
+    def test_the_fleet_learns_that_saves_fail_for_lack_of_descriptors(self):
+        seed, node = self.pair()
+        self.settle([seed, node.start()])
+        pid = node.process.pid
+        had = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+        with node.client() as client:
+            client.call("PING")
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, had[1]))
+            with self.assertRaisesRegex(Error, "cannot be saved"):
+                client.call("HEARSAY", "DRAIN")
+            self.wait(lambda: causes(seed.call("HEARSAY", "STATUS")) == ["no-descriptors"], 60)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, had)
 
     def test_a_member_keeps_its_id_and_its_lock_on_a_read_only_disk(self):
         node = self.node("--fleet", "one").start()

@@ -45,7 +45,7 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
     p->published_ms = from / OWNER_NS_PER_MS;
     p->save_waits_ms = o->save_waits_ms;
     p->save_failures = hs_store_failures(o->store);
-    hs_store_error(o->store, p->save_error, sizeof(p->save_error));
+    p->save_errno = hs_store_error(o->store, p->save_error, sizeof(p->save_error));
 
     const uint64_t *values;
     uint32_t n = hs_core_counters(o->core, &values);

@@ -201,6 +201,7 @@ struct hs_store {
     void (*ask)(void *ctx); /* NULL: nothing */
     void *ask_ctx;
     char reason[STORE_REASON_MAX]; /* of the last failure, "" after a success */
+    int error;                     /* its errno */
     /* The store thread's own. */
     int64_t last_save_ms, review_at;
     struct store_job last; /* the last job that succeeded, without its topology */

@@ -98,12 +98,14 @@ bool hs_store_hangs(struct hs_store *s)
     return hangs;
 }
 
-void hs_store_error(struct hs_store *s, char *text, size_t n)
+int hs_store_error(struct hs_store *s, char *text, size_t n)
 {
     bool hangs = hs_store_hangs(s);
     pthread_mutex_lock(&s->lock);
     snprintf(text, n, "%s", hangs ? "the disk does not respond" : s->reason);
+    int error = hangs ? 0 : s->error;
     pthread_mutex_unlock(&s->lock);
+    return error;
 }
 
 void hs_store_notify(struct hs_store *s, struct hs_wake *owner)
@@ -169,12 +171,13 @@ static int due_in_ms(struct hs_store *s)
 }
 
 /* Records the end of a save. True if the reason differs from the last one. */
-static bool set_outcome(struct hs_store *s, const char *reason)
+static bool set_outcome(struct hs_store *s, int error, const char *reason)
 {
     pthread_mutex_lock(&s->lock);
     s->due_since_ms = s->slot.is_pending || reason[0] != '\0' ? clock_ms() : 0;
     bool is_new = strcmp(reason, s->reason) != 0;
     snprintf(s->reason, sizeof(s->reason), "%s", reason);
+    s->error = error;
     pthread_mutex_unlock(&s->lock);
     return is_new;
 }
@@ -184,7 +187,7 @@ static void failed(struct hs_store *s, int err, const char *step)
 {
     char reason[STORE_REASON_MAX];
     snprintf(reason, sizeof(reason), "%s: %s", step, strerror(-err));
-    bool is_new = set_outcome(s, reason);
+    bool is_new = set_outcome(s, -err, reason);
     atomic_fetch_add_explicit(&s->failures, 1, memory_order_release); /* with its reason */
     if (is_new) {
         hs_log(HS_LOG_WARNING,
@@ -197,7 +200,7 @@ static void failed(struct hs_store *s, int err, const char *step)
 
 static void succeeded(struct hs_store *s, uint64_t seq)
 {
-    if (set_outcome(s, ""))
+    if (set_outcome(s, 0, ""))
         hs_log(HS_LOG_NOTICE, "Saved %s again.", s->file.path);
     atomic_store_explicit(&s->saved, seq, memory_order_release);
 }

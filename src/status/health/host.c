@@ -79,6 +79,34 @@ static void judge_process(struct assessment *a)
                          f->log_lost_n, strerror(f->log_error));
 }
 
+static bool is_full(int error)
+{
+    return error == ENOSPC || error == EDQUOT;
+}
+
+static bool lacks_descriptors(int error)
+{
+    return error == EMFILE || error == ENFILE;
+}
+
+/* Other members get only a problem's code, without its evidence. The usual causes of failed system
+ * calls therefore have codes of their own. */
+static void judge_causes(struct assessment *a)
+{
+    const struct hs_health_facts *f = a->facts;
+    if (!a->topo->is_fleet)
+        return;
+    bool is_at_limit = lacks_descriptors(f->save_errno) || lacks_descriptors(f->dial_error);
+    for (uint32_t i = 0; i < f->failures_n; i++)
+        is_at_limit = is_at_limit || lacks_descriptors(f->failures[i].error);
+    if (is_full(f->save_errno) || is_full(f->log_error))
+        health_add(a, HS_HEALTH_DISK_FULL, NULL, "a disk or a quota of this member is full");
+    if (f->save_errno == EROFS || f->save_errno == EACCES || f->save_errno == EPERM)
+        health_add(a, HS_HEALTH_DIR_UNWRITABLE, NULL, "this member may not write to its 'dir'");
+    if (is_at_limit)
+        health_add(a, HS_HEALTH_NO_DESCRIPTORS, NULL, "this member has no free file descriptor");
+}
+
 static void judge_certificate_start(struct assessment *a)
 {
     if (a->facts->has_certificate && a->facts->certificate_early_s > 0)
@@ -149,6 +177,7 @@ static void judge_reload(struct assessment *a)
 void health_judge_host(struct assessment *a)
 {
     judge_process(a);
+    judge_causes(a);
     judge_certificate_start(a);
     judge_certificate(a);
     judge_threads(a);

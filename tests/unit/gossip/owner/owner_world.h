@@ -105,10 +105,11 @@ bool hs_store_hangs(struct hs_store *s)
     return 0;
 }
 
-void hs_store_error(struct hs_store *s, char *text, size_t n)
+int hs_store_error(struct hs_store *s, char *text, size_t n)
 {
     (void)s;
     snprintf(text, n, "write: no room");
+    return 0;
 }
 
 static void (*asked_run)(void *ctx); /* of the last one asked for */
