@@ -88,7 +88,8 @@ static const struct node *find_by_name(const struct node *nodes, uint32_t nodes_
         if (strcmp(n->name, name) != 0)
             continue;
         if (found != NULL)
-            die(EXIT_REFUSED, "'%s' is ambiguous: it names %s and %s", name, found->id, n->id);
+            die(EXIT_REFUSED, "'%s' is ambiguous: it names %s and %s, at %s and %s", name,
+                found->id, n->id, found->address, n->address);
         found = n;
     }
     return found;
