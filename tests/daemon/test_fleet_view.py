@@ -39,7 +39,12 @@ class FleetView(FleetCase):
         self.assertEqual(problems(sick, "member-problem"), [])
         self.assertEqual(ctl(first, "status").returncode, 0)
         self.assertEqual(self.names(first, "--problem", "reload-failed"), ["sick"])
-        self.assertIn("reload-failed", ctl(first, "why", my_id(sick)).stdout)
+        for node in first, sick:
+            self.assertIn("reload-failed", ctl(node, "why", my_id(sick)).stdout)
+        file.write_text("")
+        sick.process.send_signal(signal.SIGHUP)
+        self.wait(lambda: not problems(sick, "reload-failed"))
+        self.assertNotIn("reload-failed", ctl(sick, "why", my_id(sick)).stdout)
 
     def test_releases_settings_drains_and_checks_are_shown(self):
         first = self.member("first", "--service", "db", 1, "none")

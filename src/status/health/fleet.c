@@ -42,12 +42,21 @@ static void add_problem(struct assessment *a, const struct hs_census_group *g,
     health_add_cause(a, HS_HEALTH_MEMBER_PROBLEM, subject, remedy, "%s", text);
 }
 
+/* A record keeps a problem for a while after the repair, but this node knows its own state. */
+static bool has_problem(const struct assessment *a, const struct hs_topo_node *n, const char *name)
+{
+    if (!hs_self_report_counts(n) || !hs_self_report_has(n, name))
+        return false;
+    enum hs_health_code code = hs_health_code_named(name);
+    return n != a->topo->nodes || (code < HS_HEALTH_CODES && a->report->counts[code] > 0);
+}
+
 /* This node's own problems are in the report already. */
 static void judge_problems(struct assessment *a, const struct hs_census *c)
 {
     const struct hs_topo_node *focus = a->facts->focus;
     for (const struct hs_census_group *g = c->groups; g < c->groups + c->n; g++)
-        if (focus != NULL && hs_self_report_counts(focus) && hs_self_report_has(focus, g->word))
+        if (focus != NULL && has_problem(a, focus, g->word))
             add_problem(a, g, focus);
         else if (g->members_n > 1)
             add_problem(a, g, NULL);

@@ -230,11 +230,11 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     health_judge_services(&a);
     health_judge_losses(&a);
     health_judge_nodes(&a);
-    health_judge_fleet(&a);
     if (out->scope == HS_HEALTH_SLOTS)
         judge_slots(&a);
     for (const struct hs_health_extension *x = f->extensions; x != NULL; x = x->next)
         x->judge(x, f, out);
+    health_judge_fleet(&a); /* after all of this node's own problems */
     if (out->scope == HS_HEALTH_SLOTS)
         out->slots_unavailable = HS_SLOTS - (f->topo->ok && !out->is_stale ? out->slots_served : 0);
     out->verdict = verdict_of(out);
