@@ -163,7 +163,8 @@ static void judge_names(struct assessment *a)
     }
     if (copy != NULL && 4 * copies_n < up_n) /* each copy has at most one original */
         health_add(a, HS_HEALTH_NAME_SHARED, NULL,
-                   "%u member%s another host's name: the members at %s and %s are both named %.64s",
+                   "%u member%s the name of a member at another address: the members at %s and %s "
+                   "are both named %.64s",
                    copies_n, copies_n == 1 ? " has" : "s have", ADDRESS(original), ADDRESS(copy),
                    copy->nodename);
 }
