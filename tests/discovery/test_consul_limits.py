@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # test: group=waiting load=75 jobs=rest,asan-nightly,tsan-nightly
+# may skip: a sanitizer has a heap of its own
 """Consul's HTTP API with too many, silent, slow and flooding clients."""
 import itertools
 import os
@@ -7,6 +8,7 @@ import resource
 import socket
 import threading
 import time
+import unittest
 
 import lib
 from lib.consul_case import CONSUL_PORT, ConsulCase
@@ -69,6 +71,20 @@ class Limits(ConsulCase):
         self.api.register(Name="web")
         for client in first:
             self.assertIn(b"200 OK", client.recv(9999))
+
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer has a heap of its own")
+    def test_the_memory_of_closed_connections_returns_to_the_kernel(self):
+        def resident():
+            with open(f"/proc/{self.server.process.pid}/statm", encoding="utf-8") as f:
+                return int(f.read().split()[1])
+
+        query, sockets, before = self.blocking_query("web"), self.sockets(), resident()
+        clients = [self.client(query) for _ in range(1500)]
+        self.wait(lambda: self.sockets() >= sockets + 1490)
+        grown = resident() - before
+        for client in clients:
+            client.close()
+        self.wait(lambda: resident() - before < grown / 2, 30)
 
     def test_the_oldest_unfinished_body_gives_way(self):
         oldest = self.client(UPLOAD)

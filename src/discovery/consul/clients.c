@@ -13,6 +13,8 @@ enum { LOG_EVERY_MS = 10000 };
 
 enum { FULL_MS = 10000 }; /* the period in which a member reviews its own problems */
 
+enum { FORGET_MS = 10000 }; /* a release after each connection would cost more than its request */
+
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i)
 {
     return atomic_load_explicit(&s->counters[i], memory_order_relaxed);
@@ -78,6 +80,8 @@ void clients_notify(void *server, struct MHD_Connection *c, void **client,
         s->connections_n--;
         set_state(s, *client, CLIENT_EXEMPT);
         hs_free(*client);
+        if (s->forget_at_ms == 0)
+            s->forget_at_ms = hs_clock().mono.ms + FORGET_MS;
         return;
     }
     s->connections_n++;

@@ -222,9 +222,10 @@ struct hs_consul {
     struct MHD_Daemon *daemon;
     int epoll_fd, listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n, connections_n, connections_max;
-    uint32_t requests_n;           /* that have begun and not ended */
-    bool is_finishing;             /* the thread stops after those requests */
-    int64_t accept_at_ms;          /* mono: the end of a pause after a shortage, or 0 */
+    uint32_t requests_n;  /* that have begun and not ended */
+    bool is_finishing;    /* the thread stops after those requests */
+    int64_t accept_at_ms; /* mono: the end of a pause after a shortage, or 0 */
+    int64_t forget_at_ms; /* mono: when the memory of closed connections is released, or 0 */
     TAILQ_HEAD(, client) clients;  /* the longest in its state comes first */
     TAILQ_HEAD(, request) uploads; /* the oldest comes first */
     _Atomic uint64_t counters[HS_CONSUL_COUNTERS];

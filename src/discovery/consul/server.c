@@ -144,6 +144,7 @@ static int sleep_ms(const struct hs_consul *s, int max_ms)
 {
     MHD_UNSIGNED_LONG_LONG library_ms;
     int64_t due_ms = hs_min(waiters_due_ms(s), s->accept_at_ms != 0 ? s->accept_at_ms : INT64_MAX);
+    due_ms = hs_min(due_ms, s->forget_at_ms != 0 ? s->forget_at_ms : INT64_MAX);
     int64_t ms = hs_min(due_ms - hs_clock().mono.ms, max_ms);
     if (MHD_get_timeout(s->daemon, &library_ms) == MHD_YES)
         ms = hs_min(ms, (int64_t)library_ms);
@@ -182,6 +183,10 @@ void server_turn(struct hs_consul *s, int max_ms)
     }
     if (s->accept_at_ms != 0 && hs_clock().mono.ms >= s->accept_at_ms)
         set_accepting(s, true);
+    if (s->forget_at_ms != 0 && hs_clock().mono.ms >= s->forget_at_ms) {
+        s->forget_at_ms = 0;
+        hs_forget_freed();
+    }
 }
 
 /* The next process gets the connections that are still queued, but not the accepted ones. A
