@@ -71,6 +71,7 @@ class FullDisk(lib.Case):
             self.skipTest("needs a mount namespace")
         node.is_up = lambda: node.call("PING") == "PONG"
         inside = pathlib.Path(f"/proc/{node.start().process.pid}/root{disk}")
+        self.wait(lambda: "Ready to accept" in (inside / "log").read_text())  # a thread writes it
         with contextlib.suppress(OSError), open(inside / "ballast", "wb", buffering=0) as ballast:
             while ballast.write(b"x" * 4096):
                 pass
