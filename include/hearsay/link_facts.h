@@ -38,8 +38,9 @@ void hs_links_destroy(struct hs_links *t);
 void hs_links_open(struct hs_links *t, uint32_t ix, uint32_t gen, int fd);
 /* Call before the descriptor is closed. */
 void hs_links_close(struct hs_links *t, uint32_t ix);
-/* Call before the link's first send in each period. The two newest periods count as recent. */
-enum { HS_LINK_PERIOD_MS = 32768 };
+/* Call before the link's first send in each period. The two newest periods count as recent, so a
+ * loss is forgotten within a minute, even if the link then only carries pings. */
+enum { HS_LINK_PERIOD_MS = 25000 };
 void hs_links_begin_period(struct hs_links *t, uint32_t ix);
 /* Records HS_IN_DIAL_FAILED, or HS_IN_DOWN as HS_DIAL_ERROR. An orderly end is ignored. */
 void hs_links_fail(struct hs_links *t, const char *ip, uint16_t cport, enum hs_dial_outcome outcome,
