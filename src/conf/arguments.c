@@ -249,6 +249,20 @@ static bool check_seeds(struct conf_loader *l)
            hs_conf_refuse(l->r, at, "join is empty; give a value, or leave the directive out");
 }
 
+/* Redis's ACL SAVE writes a default user without a password, so a shared file often has one. */
+static bool load_access(struct conf_loader *l, const char *dir)
+{
+    bool had_login = conf_needs_login(l->c);
+    if (!conf_load_aclfile(l, dir))
+        return false;
+    if (had_login && !conf_needs_login(l->c))
+        return hs_conf_refuse(l->r, &l->r->users[conf_user_ix(l->c, "default", 7)],
+                              "this 'user default' would override requirepass, so clients would "
+                              "need no password. Replace 'nopass' with '>PASSWORD', or set "
+                              "'aclfile \"\"' to run without this file's users");
+    return conf_check_restrictions(l);
+}
+
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r)
 {
     char real[PATH_MAX];
@@ -272,7 +286,7 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     if ((argc > first && !options(&l, argc - first, argv + first)) || !check_seeds(&l))
         return -1;
     bool is_for_start = r->mode == HS_CONF_RUN || r->mode == HS_CONF_CHECK;
-    if (is_for_start && (!conf_load_aclfile(&l, c->dir) || !conf_check_restrictions(&l)))
+    if (is_for_start && !load_access(&l, c->dir))
         return -1;
     conf_fleet_defaults(c, c->fleet, r);
     settle(&l);
@@ -294,7 +308,7 @@ bool conf_load_again(struct conf_loader *l, int argc, char **argv)
              argv[1]);
     hs_conf_defaults(l->c);
     if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first) ||
-        !check_seeds(l) || !conf_load_aclfile(l, ".") || !conf_check_restrictions(l))
+        !check_seeds(l) || !load_access(l, "."))
         return false;
     conf_fleet_defaults(l->c, l->c->fleet, l->r);
     settle(l);

@@ -163,6 +163,18 @@ class Secrets(FleetCase):
         self.wait(lambda: "Reloaded the users." in node.read_log())
         self.assertIn("never writes it", ask(node, "app other", "ACL", "SAVE"))
 
+    def test_an_acl_file_removes_the_password_neither_at_a_reload_nor_after_a_rewrite(self):
+        acl = self.write("users.acl", "user app on >pw +ping\n")
+        node = self.with_file(f"requirepass old\naclfile {acl}\n").start()
+        self.write("users.acl", "user default on nopass +@all\n")
+        node.process.send_signal(signal.SIGHUP)
+        self.wait(lambda: "would override requirepass" in node.read_log())
+        self.assertIn("NOAUTH", node.call("PING"))
+        node.stop()
+        node = self.with_file(f"aclfile {acl}\n").start()
+        self.assertEqual(node.call("CONFIG", "SET", "requirepass", "new"), "OK")
+        self.assertIn("'user default' differs", ask(node, "new", "CONFIG", "REWRITE"))
+
     def test_a_renamed_command_stops_the_start_while_a_user_may_run_it(self):
         hidden, locked = 'rename-command Config ""\n', "user default on >p +@all -config\n"
         for text, refusal in (

@@ -79,6 +79,18 @@ START_TEST(the_configuration_wins_and_requirepass_stays)
 }
 END_TEST
 
+START_TEST(the_file_never_removes_the_need_for_a_password)
+{
+    char *acl = (char *)file("users.acl", "user app on >pw\nuser default on nopass +@all\n");
+    ck_assert_int_eq(LOAD("--aclfile", acl, "--requirepass", "r"), -1);
+    assert_why("users.acl:2: this 'user default' would override requirepass");
+    ck_assert_int_eq(LOAD("--aclfile", acl), 0);
+    ck_assert_int_eq(LOAD("--aclfile", acl, "--requirepass", "r", "--user", "default", "on", ">r"),
+                     0);
+    ck_assert(has_password("default", "r") && has_password("app", "pw"));
+}
+END_TEST
+
 START_TEST(an_error_names_the_line_and_no_password)
 {
     ck_assert_int_eq(LOAD("--aclfile", (char *)file("users.acl", "\nuser a \">top secret\"\n")),
@@ -113,6 +125,7 @@ int main(void)
                         sizeof(included) / sizeof(included[0]));
     tcase_add_test(t, a_relative_path_starts_at_the_final_directory);
     tcase_add_test(t, the_configuration_wins_and_requirepass_stays);
+    tcase_add_test(t, the_file_never_removes_the_need_for_a_password);
     tcase_add_test(t, an_error_names_the_line_and_no_password);
     tcase_add_test(t, a_line_has_room_for_many_rules_and_a_limit);
     suite_add_tcase(s, t);
