@@ -48,11 +48,15 @@ bool base_sink_is_journal(void);
 /* False: there is no room for the line. Waits for some for a tenth of a second, but not again
  * before a line was written. */
 bool base_sink_put(const char *line, size_t n);
-/* From here on lines wait for a thread that runs this, which calls base_sink_turn() again and
- * again. 0, or a negative errno. */
+/* From here on lines wait for a thread that runs this, which calls base_sink_wait() and
+ * base_sink_turn() in a loop. 0, or a negative errno. */
 int base_sink_start(void *(*run)(void *));
-/* Waits for something to do, and does it: for as long as that takes. 0, or a negative errno: the
- * file could not be opened again. Adds the lines that could not be written to *lost_n. */
+/* Waits for something to do. False: a write has failed, and it is time to try another. */
+bool base_sink_wait(void);
+/* For that thread alone: bypasses the queue. False: the write has failed. */
+bool base_sink_write(const char *line, size_t n);
+/* Does what there is to do, for as long as that takes. 0, or a negative errno: the file could
+ * not be opened again. Adds the lines that could not be written to *lost_n. */
 int base_sink_turn(unsigned *lost_n);
 
 /* ---- queue.c: any thread adds, one removes ---- */

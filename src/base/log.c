@@ -66,8 +66,10 @@ void hs_log_set_format(enum hs_log_format format)
     atomic_store(&state.format, (int)format);
 }
 
-/* False: there was no room for it. */
-static bool put(const struct base_line *l)
+enum route { QUEUED, RETRIED };
+
+/* False: there was no room for it. Syslog lacks no lines, so it gets no retry. */
+static bool put(const struct base_line *l, enum route route)
 {
     char line[BASE_LINE_MAX];
     enum hs_log_format format =
@@ -77,6 +79,8 @@ static bool put(const struct base_line *l)
     size_t text_at;
     size_t n = base_line(l, format, line + level_n, HS_LOG_LINE_MAX, &text_at);
     line[(size_t)level_n + n] = '\n';
+    if (route == RETRIED)
+        return base_sink_write(line, (size_t)level_n + n + 1);
     base_syslog_put(l->level, &l->local, line + level_n + text_at, n - text_at);
     return base_sink_put(line, (size_t)level_n + n + 1);
 }
@@ -101,17 +105,18 @@ static struct base_line line_of(enum hs_log_level level, const char *text, int n
     return l;
 }
 
-/* As soon as there is room for it. After a failed write, only another line can show that. */
-static void tell_lost(void)
+/* As soon as there is room for it. After a failed write, only another write can show that. A quiet
+ * node has none, so the log's thread retries with this line. */
+static void tell_lost(enum route route)
 {
     char text[128];
-    unsigned lost = hs_log_error() == 0 ? atomic_exchange(&state.lost, 0) : 0;
+    unsigned lost = route == RETRIED || hs_log_error() == 0 ? atomic_exchange(&state.lost, 0) : 0;
     if (lost == 0)
         return;
     int n = snprintf(text, sizeof(text),
                      "%u log lines were dropped because the log could not be written.", lost);
     struct base_line l = line_of(HS_LOG_WARNING, text, n, sizeof(text));
-    if (!put(&l))
+    if (!put(&l, route))
         atomic_fetch_add(&state.lost, lost);
 }
 
@@ -124,11 +129,11 @@ static void log_va(enum hs_log_level level, const struct hs_log_field *fields, u
         return;
     int saved_errno = errno;
     int n = vsnprintf(text, sizeof(text), fmt, args);
-    tell_lost();
+    tell_lost(QUEUED);
     struct base_line l = line_of(level, text, n, sizeof(text));
     l.fields = fields;
     l.fields_n = fields_n;
-    if (!put(&l)) {
+    if (!put(&l, QUEUED)) {
         atomic_fetch_add(&state.lost, 1);
         atomic_fetch_add(&state.lost_ever, 1);
     }
@@ -162,6 +167,8 @@ static void *run(void *unused)
     (void)unused;
     pthread_setname_np(pthread_self(), "log");
     for (;;) {
+        if (!base_sink_wait())
+            tell_lost(RETRIED);
         unsigned lost_n = 0;
         int err = base_sink_turn(&lost_n);
         atomic_fetch_add(&state.lost, lost_n);
@@ -170,7 +177,7 @@ static void *run(void *unused)
             hs_log(HS_LOG_WARNING,
                    "The log file could not be reopened: %s. Logging continues in the old file.",
                    strerror(-err));
-        tell_lost();
+        tell_lost(QUEUED);
     }
     return NULL;
 }

@@ -25,6 +25,7 @@ enum {
     PATIENCE_MS = 100, /* for who lags, once */
     FLUSH_MS = 5000,   /* the log's thread may have to wait for a core that long */
     BLOCKED_MS = 5000, /* a write that takes longer counts as failed */
+    RETRY_S = 5,       /* after a failed write */
 };
 
 static struct {
@@ -158,12 +159,31 @@ int base_sink_start(void *(*run)(void *))
     return 0;
 }
 
+bool base_sink_wait(void)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += RETRY_S;
+    bool has_failed = atomic_load(&sink.error) != 0;
+    while ((has_failed ? sem_clockwait(&sink.work, CLOCK_MONOTONIC, &until)
+                       : sem_wait(&sink.work)) != 0)
+        if (errno == ETIMEDOUT)
+            return false;
+    return true;
+}
+
+bool base_sink_write(const char *line, size_t n)
+{
+    atomic_store(&sink.writes_since_ms, hs_clock().mono.ms);
+    bool is_written = write_line(line, n, -1);
+    atomic_store(&sink.writes_since_ms, 0);
+    return is_written;
+}
+
 int base_sink_turn(unsigned *lost_n)
 {
     int err = 0;
     const char *line;
-    while (sem_wait(&sink.work) != 0)
-        ; /* a signal */
     do {
         size_t n;
         line = base_queue_first(&n);
@@ -171,9 +191,7 @@ int base_sink_turn(unsigned *lost_n)
         if (atomic_exchange(&sink.reopen, false))
             err = open_file(sink.path);
         if (line != NULL) {
-            atomic_store(&sink.writes_since_ms, hs_clock().mono.ms);
-            *lost_n += !write_line(line, n, -1);
-            atomic_store(&sink.writes_since_ms, 0);
+            *lost_n += !base_sink_write(line, n);
             atomic_store(&sink.hangs, false);
             base_queue_remove_first();
         }

@@ -79,10 +79,9 @@ class FullDisk(lib.Case):
             node.call("DEBUG", "LOG", "x" * 100)
         self.wait(lambda: "log-fails" in str(node.call("HEARSAY", "STATUS")))
         (inside / "ballast").unlink()
-        node.call("DEBUG", "LOG", "there is room again")
-        self.wait(lambda: "log lines were dropped" in (inside / "log").read_text())
+        self.wait(lambda: "log lines were dropped" in (inside / "log").read_text(), 30)
         self.assertRegex((inside / "log").read_text(), r"# [1-9]\d log lines were dropped")
-        self.assertNotIn("log-fails", str(node.call("HEARSAY", "STATUS")))
+        self.wait(lambda: "log-fails" not in str(node.call("HEARSAY", "STATUS")))
 
     def test_a_log_that_nobody_reads_is_a_problem(self):
         pipe = self.directory() / "log"
