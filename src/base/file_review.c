@@ -121,7 +121,7 @@ void hs_files_review(const char *lock_path)
     for (const char *path = NULL; (path = base_kept_next(path)) != NULL;) {
         err = write_again(path);
         if (err != 0 && loss[0] == '\0')
-            snprintf(loss, sizeof(loss), "'%.120s' was deleted, and cannot be written: %s", path,
+            snprintf(loss, sizeof(loss), "'%.120s' is missing, and cannot be written: %s", path,
                      strerror(-err));
     }
     set_loss(loss);
