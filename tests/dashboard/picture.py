@@ -44,7 +44,7 @@ def troubled_fleet(browser: Browser) -> Iterator[Dict[str, Node]]:
                                  "--availability-zone", f"zone-{'abc'[i % 3]}", "--tag",
                                  f"role={role}", *service_options(role, number),
                                  *(["--metrics-port", 9379, "--dns-port", 8600] if i == 0 else []),
-                                 port=7380, address=address)
+                                 "--bus-allow", "private", port=7380, address=address)
             stack.callback(members[name].close)
             members[name].start()
         browser.open(URL)
