@@ -20,11 +20,11 @@ from lib.guard import lab
 from lib.guard.guarded import InteropCase, formed, slot_of
 
 VERSION = re.search(r"\d+\.\d+\.\d+", daemon.run("--version")[1])[0]
-MINOR = int(VERSION.split(".")[1])
+RELEASE = tuple(map(int, VERSION.split(".")))
 FOLDER = pathlib.Path(__file__).resolve().parent / f"state-{VERSION}"
 PADDED = (".promises", ".witness")
-# The first minor releases whose files hold these things.
-REGISTRATIONS, SERVICES_FORMAT_2, RESTARTS = 5, 6, 7
+# The first releases whose files hold these things.
+REGISTRATIONS, SERVICES_FORMAT_2, RESTARTS = (1, 5), (1, 6), (1, 7)
 
 
 def save(node, role, flags, answers):
@@ -43,10 +43,10 @@ class Fleet(ConsulCase):
     def start(self, i):
         flags = ["--fleet", "prod", "--name", f"m{i}", "--protected-mode", "no", "--tag", "rack", i,
                  "--bind-source-addr", host(i), "--service", "web", WEB_PORT, "/"]
-        if MINOR >= REGISTRATIONS:
+        if RELEASE >= REGISTRATIONS:
             flags += ["timeout=50s", "--consul-port", CONSUL_PORT, "--consul-bind", host(i),
                       "--consul-register", "yes"]
-        if MINOR >= RESTARTS:
+        if RELEASE >= RESTARTS:
             flags += ["--fleet-restart-grace", "2min"]
         self.web(i)
         node = self.node(*flags, "--join", f"{host(1)}:{PORT}", address=host(i), port=PORT).start()
@@ -62,7 +62,7 @@ class Fleet(ConsulCase):
             node.api.put("check/fail/down")
         member.api.register(Name="cache", Port=11211)
         member.api.put("service/maintenance/cache?enable=true&reason=moving")
-        if MINOR >= SERVICES_FORMAT_2:
+        if RELEASE >= SERVICES_FORMAT_2:
             drained.api.put("check/register", {"Name": "disk", "TTL": "1h"})
             drained.api.put("check/warn/disk")
             drained.api.put("maintenance?enable=true&reason=patching")
@@ -71,7 +71,7 @@ class Fleet(ConsulCase):
         nodes = member, drained, _ = [self.start(i) for i in (1, 2, 3)]
         self.settle(nodes)
         self.wait(lambda: all(instances(node) == {f"web:{WEB_PORT}": "passing"} for node in nodes))
-        if MINOR >= REGISTRATIONS:
+        if RELEASE >= REGISTRATIONS:
             self.register(member, drained)
         self.assertEqual(drained.call("HEARSAY", "DRAIN"), "OK")
         for node in nodes:
@@ -81,7 +81,7 @@ class Fleet(ConsulCase):
         answers = {node: stored.member_answers(node) for node in (member, drained)}
         for node, role in (member, "member"), (drained, "drained"):
             self.assertEqual(node.call("CLUSTER", "SAVECONFIG"), "OK")
-            node.stop(signal.SIGUSR2 if MINOR >= RESTARTS else signal.SIGKILL)
+            node.stop(signal.SIGUSR2 if RELEASE >= RESTARTS else signal.SIGKILL)
             save(node, role, node.flags, answers[node])
 
 
@@ -98,7 +98,7 @@ class Guards(InteropCase):
     def test_a_guard_and_two_agents_after_a_revocation(self):
         cluster = lab.Lab(self, conf={"replica-read-only": "no"}).start()
         guard, lost, heir = cluster.guards[0], cluster.servers[0], cluster.servers[lab.SHARDS]
-        if MINOR >= REGISTRATIONS:
+        if RELEASE >= REGISTRATIONS:
             self.diverge(cluster, 1)
         cluster.switch.unplug(lost.place)
         cluster.wait(lambda: cluster.is_master(heir), "the replica is promoted")
