@@ -45,6 +45,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     s->stable = run->stable > s->stable ? run->stable : s->stable;
     uint8_t *stored = tree_buffer_append(c, s, v->len, end, run->messages_n);
 
+    tree_fingerprint_add(c->mesh.tree, v->frame);
     if (ev->recv.caller_stores)
         core_act(c, HS_ACT_STORE)->store_off = (uint32_t)(stored - c->mesh.tree->bytes);
     else

@@ -111,6 +111,7 @@ struct stream {
 struct stored_run {
     uint64_t end;      /* number of the batch's last message, plus 1 */
     uint64_t previous; /* 1 + sequence number of the same stream's previous batch */
+    uint64_t hash;     /* of its messages, for tree_fingerprint.c */
     uint32_t off, len; /* the frame's location in tree.bytes */
     uint16_t stream, messages_n;
     uint32_t at; /* arrival, in truncated monotonic ms; a block spans at most RETENTION_MS */
@@ -426,6 +427,7 @@ bool tree_report_merged(struct hs_core *c);
 void tree_report_gap(struct hs_core *c, struct stream *s);
 
 /* tree_fingerprint.c */
+void tree_fingerprint_add(struct tree *t, const uint8_t *frame);
 bool tree_fingerprint(const struct hs_core *c, const struct stream *s, struct hs_announcement *a);
 void tree_fingerprint_read(struct hs_core *c, const struct hs_announcement *about,
                            const struct hs_announcement *a);

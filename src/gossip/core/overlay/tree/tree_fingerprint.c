@@ -16,12 +16,15 @@ enum {
     HASHED_BYTES = 256, /* at each end of a run, which bounds the cost of long runs */
 };
 
-static uint64_t hash_of(const struct tree *t, const struct stored_run *r)
+/* Hashes the run that was appended last. The repair buffer is no source for that, because another
+ * thread may still be copying a received run into it. */
+void tree_fingerprint_add(struct tree *t, const uint8_t *frame)
 {
-    const uint8_t *bodies = t->bytes + r->off + HS_RUN_HDR_LEN;
+    struct stored_run *r = run_at(t, t->runs_end - 1);
+    const uint8_t *bodies = frame + HS_RUN_HDR_LEN;
     size_t len = r->len - HS_RUN_HDR_LEN, n = len < HASHED_BYTES ? len : HASHED_BYTES;
 
-    return hs_wire_mix(hs_wire_mix(hs_hash(bodies, n), hs_hash(bodies + len - n, n)), len);
+    r->hash = hs_wire_mix(hs_wire_mix(hs_hash(bodies, n), hs_hash(bodies + len - n, n)), len);
 }
 
 /* Covers up to `max` consecutive runs. `end` is 1 + the sequence number of the last. */
@@ -31,22 +34,19 @@ static uint64_t fingerprint_of(const struct tree *t, uint64_t end, uint64_t max)
 
     for (; runs_n < max && end > t->runs_from && run_at(t, end - 1)->end == position; runs_n++) {
         const struct stored_run *r = run_at(t, end - 1);
-        hash = hs_wire_mix(hash, hash_of(t, r));
+        hash = hs_wire_mix(hash, r->hash);
         position -= r->messages_n;
         end = r->previous;
     }
     return (hash & ~(uint64_t)RUNS_MAX) | runs_n;
 }
 
-/* False if this node holds no run. The caller of a step stores that step's run only afterwards. */
+/* False if this node holds no run. */
 bool tree_fingerprint(const struct hs_core *c, const struct stream *s, struct hs_announcement *a)
 {
     const struct tree *t = c->mesh.tree;
     uint64_t end = s->runs_end;
 
-    if (end > t->runs_from && end == t->runs_end &&
-        run_at(t, end - 1)->at == (uint32_t)c->now.mono.ms)
-        end = run_at(t, end - 1)->previous;
     if (end <= t->runs_from)
         return false;
     a->key = fingerprint_of(t, end, RUNS_MAX);

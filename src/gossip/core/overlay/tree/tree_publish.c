@@ -73,6 +73,7 @@ static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs
     tree_stream_advance(c, s, run.first + run.messages_n, len);
     run.is_marked = tree_pace_published(c, s, len);
     hs_wire_build_run(frame, &run, messages);
+    tree_fingerprint_add(c->mesh.tree, frame);
     return run.messages_n;
 }
 
