@@ -201,6 +201,7 @@ struct link {
     bool reads_streams : 1;      /* the peer's last header had HS_ABLE_STREAMS */
     bool is_hearsay : 1;         /* the peer has shown that it is hearsayd (link_marks.c) */
     bool owes_marks : 1;         /* outbound: the peer needs what the folded PING lacked */
+    bool has_sent_meet : 1;      /* outbound: a link carries one MEET at most (meeting.c) */
     bool is_meshed : 1;          /* a mesh frame has arrived */
     bool was_greeted : 1; /* first mesh frame sent (outbound), or received from a non-member */
     bool joins_neighbours : 1;

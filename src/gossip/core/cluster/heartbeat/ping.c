@@ -143,6 +143,7 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, e
     kind.calls_roll = asks == ASKS_ROLL;
     send_ping(c, m->outbound, type, ix, kind);
     c->links[m->outbound.ix].pings_n++;
+    c->links[m->outbound.ix].has_sent_meet |= type == HS_MSG_MEET;
     m->light_ok = m->light_ok || m->has_inbound;
     if (type == HS_MSG_PING && n->ping_sent == 0) {
         n->ping_sent = c->now.mono.ms;

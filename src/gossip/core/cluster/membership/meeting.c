@@ -89,7 +89,8 @@ static struct poll poll_peers(const struct hs_core *c)
     return p;
 }
 
-/* Another member takes the place of a partner that does not answer. */
+/* Another member takes the place of a partner that does not answer. Valkey 8.0.1 aborts on a link's
+ * second MEET from an unknown sender, so such a MEET waits for an answer on a new link. */
 static void repeat(struct hs_core *c, uint16_t partner, uint16_t stranger)
 {
     uint16_t to = has_answered(c, partner) ? partner : stranger;
@@ -97,6 +98,11 @@ static void repeat(struct hs_core *c, uint16_t partner, uint16_t stranger)
     if (to == NIL16 || !core_can_ping(c))
         return;
     c->meeting.partner = c->hot[to].id;
+    if (c->links[cold_of(c, to)->outbound.ix].has_sent_meet) {
+        core_close_outbound(c, to, c->now.mono.ms);
+        c->meeting.repeat_at = c->now.mono.ms + REDIAL_MS;
+        return;
+    }
     c->mesh.must_refute = true; /* a tombstone may cover the present record */
     edit_past(c, to)->meet = MEET_BY_OPERATOR;
     core_ping(c, to, HS_MSG_MEET);
