@@ -83,6 +83,17 @@ static bool take_row(const struct hs_conf *from, struct hs_conf *to, uint32_t i,
     return hs_conf_set(to, i, value, hs_conf_get(from, i, value, sizeof(value)), why, why_n) == 0;
 }
 
+/* A default user that needs no login may appear without any edit of its line: it is in the ACL
+ * file, and the `user` line that overrode it is missing. */
+static bool users_need_restart(const struct hs_conf_changes *x, const struct hs_conf *running)
+{
+    const char *rules = hs_conf_user(x->written, "default", strlen("default"));
+    bool is_edited = rules != NULL && !conf_has_user(x->applied, rules - strlen("default "));
+
+    return awaits_barrier(x) ||
+           (is_edited && conf_needs_login(running) && !conf_needs_login(x->written));
+}
+
 /* requirepass has just replaced the default user's password, which a `user` line may override. */
 static const char *take_users(const struct hs_conf_changes *x, struct hs_conf *next)
 {
@@ -118,7 +129,7 @@ bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, c
         else if (!take_row(x->written, next, i, why, why_n))
             return false;
     }
-    bool users_wait = awaits_barrier(x);
+    bool users_wait = users_need_restart(x, next);
     if (users_wait && strcmp(x->written->users, x->applied->users) != 0)
         report(x, "user", &(struct hs_conf_place){.is_set = true});
     const char *fault = users_wait ? NULL : take_users(x, next);
@@ -135,7 +146,7 @@ void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes 
         if (!needs_restart(x, row, running))
             memcpy((char *)applied + row->off, (const char *)x->written + row->off, row->size);
     }
-    if (!awaits_barrier(x))
+    if (!users_need_restart(x, running))
         memcpy(applied->users, x->written->users, sizeof(applied->users));
 }
 

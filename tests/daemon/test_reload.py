@@ -151,6 +151,16 @@ class Reload(Files):
         self.wait(lambda: "fleet" in self.problem(node, "restart-needed"))
         self.assertNotIn("Reloaded '", node.read_log())
 
+    def test_a_deleted_line_does_not_uncover_the_open_default_user_of_an_acl_file(self):
+        users = self.home / "users.acl"
+        users.write_text("user default on nopass &* +@all\n")
+        node = self.member("user default on >p &* +@all\n", "--aclfile", users)
+        for timeout in 1, 2:  # an edit that waits is still an edit at the next reload
+            self.reload(node, f"timeout {timeout}000\n")
+            self.wait(lambda t=timeout: node.read_log().count("Reloaded 'timeout'") == t)
+            self.assertIn("NOAUTH", node.call("PING"))
+            self.assertEqual(node.read_log().count("'user' has changed"), timeout)
+
     def test_a_restriction_from_a_reload_stays_and_is_reported_when_its_line_goes(self):
         node = self.member("")
         self.reload(node, "bus-allow 127.0.0.0/8\n")
