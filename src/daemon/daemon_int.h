@@ -84,6 +84,7 @@ struct daemon {
     struct hs_conf_result loaded;
     struct reloads *reloads;            /* NULL before the first reload */
     char configured_tags[HS_TAGS_SIZE]; /* as of the last successful reload */
+    char default_tags[HS_TAGS_SIZE];    /* those of a plug-in among them */
     char ordered_tags[2][HS_TAGS_SIZE]; /* lent to the owner thread */
     uint32_t tag_orders_n;
     char **argv; /* SIGHUP reads the configuration again */
@@ -244,8 +245,10 @@ bool daemon_reload_keyring(struct daemon *d, char *why, size_t why_n);
 /* Tells the members which keys this node has. */
 void daemon_announce_keys(struct daemon *d);
 
-/* reload.c: applies the edits of the tags since the last run to d->boot. */
+/* tags.c: applies the edits of the tags since the last run to d->boot. */
 void daemon_configure_tags(struct daemon *d);
+/* tags.c: applies the edits since the last reload. `lines` are the tags of the `tag` lines. */
+void daemon_reload_tags(struct daemon *d, const char *lines, struct hs_status_reload *outcome);
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);
 

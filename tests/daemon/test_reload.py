@@ -126,6 +126,37 @@ class Reload(Files):
         tags = members(node.start())[0]["tags"]
         self.assertEqual(dict(zip(tags[::2], tags[1::2])), {**saved, "rack": "r1"})
 
+    def test_a_tag_of_a_command_outlasts_node_meta_with_its_key(self):
+        def tags():
+            pairs = members(node)[0]["tags"]
+            return dict(zip(pairs[::2], pairs[1::2]))
+
+        def restart(meta):
+            node.stop()
+            write(meta)
+            node.start()
+
+        def reload(meta):
+            write(meta)
+            node.process.send_signal(signal.SIGHUP)
+            self.wait(lambda: tags().get("meta") == meta.get("meta"))
+
+        def write(meta):
+            (self.home / "consul.d/m.json").write_text(json.dumps({"node_meta": meta}))
+
+        (self.home / "consul.d").mkdir()
+        for change in restart, reload:
+            with self.subTest(change.__name__):
+                node = self.member("", "--consul-service-dir", self.home / "consul.d")
+                for key, value in ("same", "m"), ("earlier", "own"):
+                    self.assertEqual(node.call("HEARSAY", "TAG", "SET", key, value), "OK")
+                change(dict.fromkeys(("same", "earlier", "later", "meta"), "m"))
+                self.assertEqual(node.call("HEARSAY", "TAG", "SET", "later", "own"), "OK")
+                own = {"same": "m", "earlier": "own", "later": "own"}
+                self.wait(lambda own=own: tags() == {**own, "meta": "m"})
+                change({})  # which is also what 1.10.0 reads
+                self.assertEqual(tags(), own)
+
     def test_a_rewrite_is_no_edit(self):
         node = self.member("timeout 5\n")
         for words in ("CONFIG SET timeout 6", "ACL SETUSER gone on >g +ping", "CONFIG REWRITE",

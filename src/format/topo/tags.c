@@ -114,6 +114,13 @@ void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others)
         drop(tags, tag.key, tag.key_n);
 }
 
+void hs_tags_drop_overridden(char tags[HS_TAGS_SIZE], const char *defaults, const char *actual)
+{
+    for (struct hs_tag tag, found; hs_tags_next(&defaults, &tag);)
+        if (hs_tags_find(actual, tag.key, tag.key_n, &found) && !hs_tags_have(actual, &tag))
+            drop(tags, tag.key, tag.key_n);
+}
+
 /* The key is not in the set, and the tag fits. */
 static void insert(char tags[HS_TAGS_SIZE], const struct hs_tag *tag)
 {

@@ -46,17 +46,18 @@ size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t)
     return n + put_var(to + n, configured_name, t->configured_tags);
 }
 
-void hs_store_set_configured_tags(struct hs_store *s, const char *configured)
+void hs_store_set_configured_tags(struct hs_store *s, const char *configured, const char *defaults)
 {
     pthread_mutex_lock(&s->lock);
     snprintf(s->configured_tags, sizeof(s->configured_tags), "%s", configured);
+    snprintf(s->default_tags, sizeof(s->default_tags), "%s", defaults);
     pthread_mutex_unlock(&s->lock);
 }
 
 void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured)
 {
     const char *before = boot->configured_tags != NULL ? boot->configured_tags : "";
-    hs_store_set_configured_tags(s, configured);
+    hs_store_set_configured_tags(s, configured, "");
     snprintf(s->boot_tags, sizeof(s->boot_tags), "%s", hs_topo_tags(&boot->nodes[0]));
     enum hs_tags_err err = hs_tags_follow(s->boot_tags, before, configured);
     if (err != HS_TAGS_OK)

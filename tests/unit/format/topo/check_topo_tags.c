@@ -35,6 +35,15 @@ START_TEST(tags_are_sorted_and_a_key_has_one_value)
 }
 END_TEST
 
+START_TEST(only_a_default_with_another_value_is_dropped)
+{
+    char tags[HS_TAGS_SIZE] = "deleted=1\nkept=1\nline=1\nset=1\n";
+
+    hs_tags_drop_overridden(tags, "deleted=1\nkept=1\nset=1\n", "kept=1\nline=2\nset=2\n");
+    ck_assert_str_eq(tags, "deleted=1\nkept=1\nline=1\n");
+}
+END_TEST
+
 START_TEST(bad_keys_and_values_are_refused)
 {
     static const char *const keys[] = {"", "a b", "a=b", "a\n", "a,b", "\xc3\xbc", "<"};
@@ -124,6 +133,7 @@ int main(void)
     tcase_add_test(t, keys_and_values_may_have_512_bytes);
     tcase_add_test(t, the_largest_set_fills_its_buffer);
     tcase_add_test(t, malformed_texts_are_no_sets);
+    tcase_add_test(t, only_a_default_with_another_value_is_dropped);
     tcase_add_test(t, only_the_difference_of_two_sets_is_followed);
     tcase_add_test(t, a_key_may_have_any_letter_or_digit_and_five_signs);
     suite_add_tcase(s, t);
