@@ -312,6 +312,8 @@ bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, c
 /* Records the edits that are now in effect in `running`. An edit that waits stays an edit. */
 void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes *x,
                           const struct hs_conf *running);
+/* Undoes the lowering of limits for the limit of open files, as CONFIG REWRITE does. */
+void hs_conf_restore_asked(struct hs_conf *c);
 /* Records that CONFIG REWRITE has written these values, which are therefore no edits. */
 void hs_conf_note_rewritten(struct hs_conf *applied, const struct hs_conf *rewritten,
                             const struct hs_conf_result *loaded);

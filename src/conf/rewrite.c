@@ -336,7 +336,7 @@ static bool stays_loadable(struct rewrite *w, const struct hs_buffer *old)
 }
 
 /* A limit that was lowered for this run's limit of open files is another one's next time. */
-static void restore_asked(struct hs_conf *c)
+void hs_conf_restore_asked(struct hs_conf *c)
 {
     if (c->nodes_max_asked != 0)
         c->nodes_max = c->nodes_max_asked;
@@ -356,7 +356,7 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
     struct hs_buffer old = {0};
     hs_text_decode(text, n, &old);
     *w = (struct rewrite){.now = *c, .left = *c, .why = why, .why_n = why_n};
-    restore_asked(&w->now);
+    hs_conf_restore_asked(&w->now);
     reset_other(w);
     put(w, text, hs_text_mark_len(text, n));
     for (size_t at = 0, len; at < old.n; at += len) {

@@ -157,6 +157,15 @@ class Reload(Files):
                 change({})  # which is also what 1.10.0 reads
                 self.assertEqual(tags(), own)
 
+    def test_a_rewrite_of_a_lowered_limit_is_no_edit(self):
+        self.file.write_text("maxclients 9000\n")
+        node = self.node(program=("prlimit", "--nofile=4096", HEARSAYD, self.file)).start()
+        self.assertLess(int(node.call("CONFIG", "GET", "maxclients")[1]), 9000)
+        self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
+        self.reload(node, self.file.read_text() + "timeout 7\n")
+        self.wait(lambda: "Reloaded 'timeout'" in node.read_log())
+        self.assertNotIn("needs a restart", node.read_log())
+
     def test_a_rewrite_is_no_edit(self):
         node = self.member("timeout 5\n")
         for words in ("CONFIG SET timeout 6", "ACL SETUSER gone on >g +ping", "CONFIG REWRITE",

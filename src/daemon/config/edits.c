@@ -78,8 +78,10 @@ static const char *apply(struct daemon *d, const struct hs_conf_changes *x, char
     if (!daemon_await_conf_order(d))
         return "the owner thread is stalled";
     struct hs_conf *rewritten = hs_owner_take_rewritten(d->owner);
-    if (rewritten != NULL)
+    if (rewritten != NULL) {
+        hs_conf_restore_asked(rewritten);
         hs_conf_note_rewritten(&r->applied, rewritten, x->loaded);
+    }
     hs_free(rewritten);
     take_running(d, r);
     if (!hs_conf_take_edits(x, &r->next, why, why_n))
