@@ -62,6 +62,17 @@ class Exclusion(DiscoveryCase):
         for _ in lib.during(7):
             self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
 
+    def test_the_only_seed_rejects_a_member_only_after_the_grace_of_its_peer(self):
+        seed, first = self.member(1), self.member(2)
+        second = self.member(3, "--fleet-restart-grace", "10s")
+        self.settle([seed, first, second])
+        seed.stop()
+        self.member(1, "--fleet", "other")
+        second.stop(signal.SIGUSR2)
+        for _ in lib.during(5):
+            self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
+        self.wait(lambda: "seeds reject it" in str(first.call("PUBLISH", "news", "x")), 60)
+
     def test_answer_awaits_the_restart_of_a_member_that_has_left(self):
         first, second = self.member(1), self.member(2)
         self.settle([first, second])

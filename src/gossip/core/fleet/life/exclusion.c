@@ -51,14 +51,20 @@ void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejectio
     }
 }
 
-/* Call at the end of a round. A seed that is stopping closes a connection too, but not twice.
- * A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member. */
+/* A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member.
+ * Such a member needs no seed if a peer is about to return from a planned restart. */
+static bool are_enough(const struct fleet *f)
+{
+    return !was_admitted(f) || (2 * f->join.rejections_n + f->join.is_seed > f->join.seeds_n &&
+                                f->counts[MEMBER_RESTARTING] == 0);
+}
+
+/* Call at the end of a round. A seed that is stopping closes a connection too, but not twice. */
 void fleet_judge_round(struct hs_core *c)
 {
     struct join *j = &c->fleet.join;
-    bool are_enough = !was_admitted(&c->fleet) || 2 * j->rejections_n + j->is_seed > j->seeds_n;
     bool is_turned_away =
-        j->rejection != REJECTION_NONE && are_enough && c->own.life == HS_LIFE_JOINING;
+        j->rejection != REJECTION_NONE && are_enough(&c->fleet) && c->own.life == HS_LIFE_JOINING;
 
     if (is_turned_away && (j->rejection == REJECTION_CERTAIN || j->was_turned_away))
         set_rejected(c, true);
