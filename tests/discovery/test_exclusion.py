@@ -73,6 +73,19 @@ class Exclusion(DiscoveryCase):
             self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
         self.wait(lambda: "seeds reject it" in str(first.call("PUBLISH", "news", "x")), 60)
 
+    def test_a_stale_seed_does_not_reject_a_restarted_member_before_its_peer_answers(self):
+        seed, first, second = (self.member(i, "--cluster-node-timeout", "20s") for i in (1, 2, 3))
+        self.settle([seed, first, second])
+        seed.stop()
+        self.member(1, "--fleet", "other")
+        first.stop(signal.SIGUSR2)
+        second.pause()
+        first.start()
+        for _ in lib.during(2):
+            self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
+        second.resume()
+        self.assertNotIn("+cut-off", events(first))
+
     def test_answer_awaits_the_restart_of_a_member_that_has_left(self):
         first, second = self.member(1), self.member(2)
         self.settle([first, second])

@@ -52,11 +52,14 @@ void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejectio
 }
 
 /* A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member.
- * Such a member needs no seed if a peer is about to return from a planned restart. */
+ * During a planned restart, of this node or of a peer, the members can admit it without a seed. */
 static bool are_enough(const struct fleet *f)
 {
-    return !was_admitted(f) || (2 * f->join.rejections_n + f->join.is_seed > f->join.seeds_n &&
-                                f->counts[MEMBER_RESTARTING] == 0);
+    bool awaits_peer = f->counts[MEMBER_RESTARTING] > 0;
+
+    if (was_admitted(f))
+        return !awaits_peer && 2 * f->join.rejections_n + f->join.is_seed > f->join.seeds_n;
+    return f->was_removed || f->restart.is_rejected || !(awaits_peer || f->restart.is_catching_up);
 }
 
 /* Call at the end of a round. A seed that is stopping closes a connection too, but not twice. */
