@@ -58,6 +58,7 @@ enum hs_cmd_type {
     HS_CMD_DEFINITIONS_SEND,
     HS_CMD_DEFINITIONS_KNOWN, /* marks the member as changed */
     HS_CMD_RESTORE,           /* the local store's data is intended, although replicas are ahead */
+    HS_CMD_DEFAULT_TAGS,      /* tags, which replace all defaults; gets no reply */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };

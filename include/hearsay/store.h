@@ -61,9 +61,8 @@ enum hs_store_finding hs_store_found(const struct hs_store *s);
  * configured tags since the file was written. `boot` then borrows them from the store. */
 void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured);
 
-/* Any thread. Later saves record these as the configured tags, except for each of `defaults` to
- * which a command has given another value. */
-void hs_store_set_configured_tags(struct hs_store *s, const char *configured, const char *defaults);
+/* Any thread. Later saves record these as the configured tags. */
+void hs_store_set_configured_tags(struct hs_store *s, const char *configured);
 
 /* Owner thread: queues a save with the seq of HS_ACT_SAVE, and takes ownership of t. The save
  * replaces any queued save, and inherits its sync flag. Every save is flushed, but a save without

@@ -50,8 +50,10 @@ enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag);
 enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others);
 /* Drops the keys of `others`, whatever their values. */
 void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others);
-/* Drops the key of each of `defaults` that has another value in `actual`. */
-void hs_tags_drop_overridden(char tags[HS_TAGS_SIZE], const char *defaults, const char *actual);
+/* Adds each of `defaults` whose key and room are free, and makes those the set `added`. Returns how
+ * many had no room. */
+size_t hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *defaults,
+                            char added[HS_TAGS_SIZE]);
 /* Applies the difference between the sets `before` and `after`. */
 enum hs_tags_err hs_tags_follow(char tags[HS_TAGS_SIZE], const char *before, const char *after);
 

@@ -84,7 +84,7 @@ struct daemon {
     struct hs_conf_result loaded;
     struct reloads *reloads;            /* NULL before the first reload */
     char configured_tags[HS_TAGS_SIZE]; /* as of the last successful reload */
-    char default_tags[HS_TAGS_SIZE];    /* those of a plug-in among them */
+    bool has_default_tags;              /* likewise */
     char ordered_tags[2][HS_TAGS_SIZE]; /* lent to the owner thread */
     uint32_t tag_orders_n;
     char **argv; /* SIGHUP reads the configuration again */

@@ -150,9 +150,10 @@ class Reload(Files):
                 node = self.member("", "--consul-service-dir", self.home / "consul.d")
                 for key, value in ("same", "m"), ("earlier", "own"):
                     self.assertEqual(node.call("HEARSAY", "TAG", "SET", key, value), "OK")
-                change(dict.fromkeys(("same", "earlier", "later", "meta"), "m"))
-                self.assertEqual(node.call("HEARSAY", "TAG", "SET", "later", "own"), "OK")
-                own = {"same": "m", "earlier": "own", "later": "own"}
+                change(dict.fromkeys(("same", "earlier", "later", "copy", "meta"), "m"))
+                for key, value in ("later", "own"), ("copy", "m"):
+                    self.assertEqual(node.call("HEARSAY", "TAG", "SET", key, value), "OK")
+                own = {"same": "m", "earlier": "own", "later": "own", "copy": "m"}
                 self.wait(lambda own=own: tags() == {**own, "meta": "m"})
                 change({})  # which is also what 1.10.0 reads
                 self.assertEqual(tags(), own)
@@ -165,6 +166,56 @@ class Reload(Files):
         self.reload(node, self.file.read_text() + "timeout 7\n")
         self.wait(lambda: "Reloaded 'timeout'" in node.read_log())
         self.assertNotIn("needs a restart", node.read_log())
+
+    def test_node_meta_yields_its_room_to_other_tags(self):
+        def keys():
+            return members(node)[0]["tags"][::2]
+
+        long = "x" * 200
+        (self.home / "consul.d").mkdir()
+        (self.home / "consul.d/m.json").write_text(json.dumps({"node_meta": {"meta": long}}))
+        node = self.member("", "--consul-service-dir", self.home / "consul.d")
+        self.assertEqual(node.call("HEARSAY", "TAG", "SET", "command", long), "OK")
+        self.assertEqual(keys(), ["command", "meta"])
+        self.reload(node, f"tag line {long}\n")
+        self.wait(lambda: keys() == ["command", "line"])
+        node.stop()
+        node.start()
+        self.assertEqual(keys(), ["command", "line"])
+        self.assertIn("node_meta", self.problem(node, "definition-skipped"))
+        self.assertEqual(node.call("HEARSAY", "TAG", "DEL", "command"), "OK")
+        self.assertEqual(keys(), ["line", "meta"])
+        self.assertEqual(self.problem(node, "definition-skipped"), "")
+
+    def test_deleted_node_meta_returns_with_the_next_reload(self):
+        (self.home / "consul.d").mkdir()
+        (self.home / "consul.d/m.json").write_text(json.dumps({"node_meta": {"rack": "r1"}}))
+        node = self.member("", "--consul-service-dir", self.home / "consul.d")
+        self.assertEqual(node.call("HEARSAY", "TAG", "DEL", "rack"), "OK")
+        self.assertEqual(members(node)[0]["tags"], [])
+        self.reload(node, "")
+        self.wait(lambda: members(node)[0]["tags"] == ["rack", "r1"])
+
+    def test_a_peer_sees_each_edit_of_node_meta(self):
+        def seen():
+            return next((m["tags"] for m in members(peer) if m["id"] == node_id), None)
+
+        def write(meta):
+            (self.home / "consul.d/m.json").write_text(json.dumps({"node_meta": meta}))
+
+        (self.home / "consul.d").mkdir()
+        write({"rack": "r1"})
+        node = self.member("", "--consul-service-dir", self.home / "consul.d")
+        node_id, peer = my_id(node), self.node("--fleet", "one", *join(node)).start()
+        self.wait(lambda: seen() == ["rack", "r1"])
+        write({"rack": "r2"})
+        self.reload(node, "")
+        self.wait(lambda: seen() == ["rack", "r2"])
+        node.stop(signal.SIGUSR2)
+        write({"row": "a"})
+        node.start()
+        self.wait(lambda: seen() == ["row", "a"])
+        self.assertNotIn("hearsayTags", pathlib.Path(node.dir, "nodes.conf").read_text())
 
     def test_a_rewrite_is_no_edit(self):
         node = self.member("timeout 5\n")

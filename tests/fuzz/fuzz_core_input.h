@@ -213,6 +213,7 @@ static inline void command(struct run *r)
     ranges[1] = (struct hs_slot_range){b, b};
     if (cmd.type == HS_CMD_RESETSTAT && b >= 64) {
         cmd.type = b % 2 == 0 ? HS_CMD_TAGS_SET : HS_CMD_TAGS_DEL;
+        cmd.type = b % 8 == 7 ? HS_CMD_DEFAULT_TAGS : cmd.type;
         cmd.tags = b >= 160 ? "a=1\nb=2\n" : "a=3\n";
     }
     if (cmd.type == HS_CMD_RESETSTAT && b >= 32)

@@ -1,18 +1,10 @@
-/* tags.c - applies the edits of the configured tags, at the start and on SIGHUP.
+/* tags.c - applies the edits of the `tag` lines and the default tags, at the start and on SIGHUP.
  *
- * The configured tags are the `tag` lines and the default tags, which a plug-in reads from
- * Consul's node_meta. The removal of a configured tag deletes its key, and so does a start of a
- * release that lacks node_meta. A default therefore counts as configured only while no tag of
- * HEARSAY TAG has its key.
+ * A plug-in reads the default tags from Consul's node_meta.
  */
 #include "daemon_int.h"
 
-#include <stdio.h>
-
-struct choice {
-    char configured[HS_TAGS_SIZE];
-    char defaults[HS_TAGS_SIZE]; /* a subset */
-};
+static const char STALLED[] = "the owner thread is stalled";
 
 /* The tags of `tags` that `others` lacks: with any value, or with the same value. */
 static void subtract(char out[HS_TAGS_SIZE], const char *tags, const char *others, bool by_key)
@@ -36,90 +28,55 @@ static bool order_tags(struct daemon *d, enum hs_cmd_type type, const char tags[
 }
 
 /* As at a start, only the edits are applied, so other changes by HEARSAY TAG stay. `tags` begins
- * as the tags in effect. Returns NULL, or why the edits were not applied. */
-static const char *apply_tags(struct daemon *d, char tags[HS_TAGS_SIZE], const struct choice *c)
+ * as the tags in effect, without the defaults. Returns NULL, or why the edits were not applied. */
+static const char *apply_lines(struct daemon *d, char tags[HS_TAGS_SIZE], const char *lines)
 {
     char removed[HS_TAGS_SIZE], changed[HS_TAGS_SIZE];
-    subtract(removed, d->configured_tags, c->configured, true);
-    subtract(changed, c->configured, d->configured_tags, false);
-    enum hs_tags_err err = hs_tags_follow(tags, d->configured_tags, c->configured);
+    subtract(removed, d->configured_tags, lines, true);
+    subtract(changed, lines, d->configured_tags, false);
+    if (removed[0] == '\0' && changed[0] == '\0')
+        return NULL;
+    enum hs_tags_err err = hs_tags_follow(tags, d->configured_tags, lines);
     if (err != HS_TAGS_OK)
         return hs_tags_err_text(err);
-    /* First, because the save after an order would take an edited default for a command's tag. */
-    hs_store_set_configured_tags(d->store, c->configured, c->defaults);
     if ((removed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_DEL, removed)) ||
-        (changed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_SET, changed))) {
-        hs_store_set_configured_tags(d->store, d->configured_tags, d->default_tags);
-        return "the owner thread is stalled";
-    }
-    if (removed[0] != '\0' || changed[0] != '\0')
-        hs_log(HS_LOG_NOTICE, "Reloaded the tags; this node has %zu.", hs_tags_count(tags));
+        (changed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_SET, changed)))
+        return STALLED;
+    memcpy(d->configured_tags, lines, HS_TAGS_SIZE);
+    hs_store_set_configured_tags(d->store, lines);
+    hs_log(HS_LOG_NOTICE, "Reloaded the tags; this node has %zu.", hs_tags_count(tags));
     return NULL;
 }
 
-/* Adds each default whose key and room are free among `tags`. */
-static void add_new_defaults(struct choice *c, const char *defaults, char tags[HS_TAGS_SIZE])
+/* Unchanged defaults are offered again, because a deletion of their keys has withdrawn them. */
+static const char *apply_defaults(struct daemon *d)
 {
-    struct hs_tag tag, found;
-    while (hs_tags_next(&defaults, &tag)) {
-        if (!hs_tags_find(tags, tag.key, tag.key_n, &found) &&
-            hs_tags_put(tags, &tag) == HS_TAGS_OK && hs_tags_put(c->configured, &tag) == HS_TAGS_OK)
-            hs_tags_put(c->defaults, &tag);
-        else if (!hs_tags_have(tags, &tag))
-            hs_log(HS_LOG_WARNING,
-                   "The node_meta '%.*s' is not served, because a tag of HEARSAY TAG has "
-                   "its key or its room.",
-                   (int)tag.key_n, tag.key);
-    }
-}
-
-/* `now` are the tags in effect, and `before` is what was configured for them. */
-static enum hs_tags_err choose(struct choice *c, const struct daemon *d, const char *lines,
-                               const char *now, const char *before)
-{
-    char offered[HS_TAGS_SIZE], fresh[HS_TAGS_SIZE], tags[HS_TAGS_SIZE];
-    subtract(offered, d->server.tags, lines, true);
-    subtract(fresh, offered, before, true);
-    subtract(c->defaults, offered, fresh, true);
-    snprintf(c->configured, sizeof(c->configured), "%s", lines);
-    enum hs_tags_err err = hs_tags_put_all(c->configured, c->defaults);
-
-    snprintf(tags, sizeof(tags), "%s", now);
-    hs_tags_follow(tags, before, c->configured); /* the caller gets the same error */
-    add_new_defaults(c, fresh, tags);
-    return err;
-}
-
-static void adopt(struct daemon *d, const struct choice *c)
-{
-    memcpy(d->configured_tags, c->configured, HS_TAGS_SIZE);
-    memcpy(d->default_tags, c->defaults, HS_TAGS_SIZE);
+    bool has_defaults = d->server.tags[0] != '\0';
+    if ((has_defaults || d->has_default_tags) &&
+        !order_tags(d, HS_CMD_DEFAULT_TAGS, d->server.tags))
+        return STALLED;
+    d->has_default_tags = has_defaults;
+    return NULL;
 }
 
 void daemon_reload_tags(struct daemon *d, const char *lines, struct hs_status_reload *outcome)
 {
     char tags[HS_TAGS_SIZE];
-    struct choice c;
     uint32_t reader = daemon_reader(d, READER_MAIN);
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&view->topo->nodes[0]));
+    subtract(tags, hs_topo_tags(&view->topo->nodes[0]), view->topo->default_tags, true);
     hs_snapshot_end(d->snapshot, reader);
-    hs_tags_drop_overridden(d->configured_tags, d->default_tags, tags);
-    enum hs_tags_err err = choose(&c, d, lines, tags, d->configured_tags);
-    const char *why = err == HS_TAGS_OK ? apply_tags(d, tags, &c) : hs_tags_err_text(err);
+    const char *why = apply_lines(d, tags, lines);
     if (why == NULL)
-        adopt(d, &c);
-    else
+        why = apply_defaults(d);
+    if (why != NULL)
         hs_server_reload_failed(outcome, "The tags stay as they are", why);
 }
 
 void daemon_configure_tags(struct daemon *d)
 {
-    const char *before = d->boot->configured_tags != NULL ? d->boot->configured_tags : "";
-    struct choice c;
-    /* The plug-in has left room for the lines. */
-    choose(&c, d, d->conf.announce_tags, hs_topo_tags(&d->boot->nodes[0]), before);
-    hs_store_configure_tags(d->store, d->boot, c.configured);
-    hs_store_set_configured_tags(d->store, c.configured, c.defaults);
-    adopt(d, &c);
+    memcpy(d->configured_tags, d->conf.announce_tags, HS_TAGS_SIZE);
+    hs_store_configure_tags(d->store, d->boot, d->configured_tags);
+    memcpy(d->boot->default_tags, d->server.tags, HS_TAGS_SIZE);
+    d->has_default_tags = d->server.tags[0] != '\0';
 }

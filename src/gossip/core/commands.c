@@ -322,6 +322,10 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_TAGS_DEL:
         core_cmd_tags(c, cmd);
         break;
+    case HS_CMD_DEFAULT_TAGS:
+        if (core_tags_offer(c, cmd->tags))
+            core_announce_unsaved(c);
+        break;
     case HS_CMD_SERVICES:
     case HS_CMD_DRAIN:
         core_cmd_services(c, cmd);

@@ -1,8 +1,9 @@
 /* own_tags.c - the local node's tags and its drain in nodes.conf.
  *
  * Tags are two percent-encoded pairs of the vars line, where Redis and Valkey skip
- * unknown names. One pair holds the tags in effect. The other holds the configured tags, so that
- * the next start can tell an edit of the configuration from a change by HEARSAY TAG.
+ * unknown names. One pair holds the tags in effect, without the defaults, which each start reads
+ * anew. The other holds the configured tags, so that the next start can tell an edit of the
+ * configuration from a change by HEARSAY TAG.
  */
 #include "store_int.h"
 
@@ -40,24 +41,26 @@ static size_t put_var(char *to, const char *name, const char *tags)
 
 size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t)
 {
-    size_t n = put_var(to, tags_name, t->nodes_n > 0 ? t->nodes[0].tags : NULL);
+    char own[HS_TAGS_SIZE];
+    snprintf(own, sizeof(own), "%s", t->nodes_n > 0 ? hs_topo_tags(&t->nodes[0]) : "");
+    hs_tags_drop_all(own, t->default_tags);
+    size_t n = put_var(to, tags_name, own);
     if (t->nodes_n > 0 && t->nodes[0].is_drained)
         n += put_var(to + n, NODESCONF_DRAINED, "1");
     return n + put_var(to + n, configured_name, t->configured_tags);
 }
 
-void hs_store_set_configured_tags(struct hs_store *s, const char *configured, const char *defaults)
+void hs_store_set_configured_tags(struct hs_store *s, const char *configured)
 {
     pthread_mutex_lock(&s->lock);
     snprintf(s->configured_tags, sizeof(s->configured_tags), "%s", configured);
-    snprintf(s->default_tags, sizeof(s->default_tags), "%s", defaults);
     pthread_mutex_unlock(&s->lock);
 }
 
 void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured)
 {
     const char *before = boot->configured_tags != NULL ? boot->configured_tags : "";
-    hs_store_set_configured_tags(s, configured, "");
+    hs_store_set_configured_tags(s, configured);
     snprintf(s->boot_tags, sizeof(s->boot_tags), "%s", hs_topo_tags(&boot->nodes[0]));
     enum hs_tags_err err = hs_tags_follow(s->boot_tags, before, configured);
     if (err != HS_TAGS_OK)

@@ -56,7 +56,6 @@ static int save_topology(struct hs_store *s, const struct store_job *job, const 
     store_kept_add(&s->kept, job->t);
     pthread_mutex_lock(&s->lock);
     job->t->configured_tags = memcpy(configured, s->configured_tags, sizeof(configured));
-    hs_tags_drop_overridden(configured, s->default_tags, hs_topo_tags(&job->t->nodes[0]));
     pthread_mutex_unlock(&s->lock);
     char *text = hs_nodesconf_text(job->t, &n);
     job->t->configured_tags = NULL;

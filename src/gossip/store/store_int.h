@@ -197,7 +197,7 @@ struct hs_store {
     pthread_mutex_t lock;
     struct store_job slot;
     int64_t due_since_ms; /* when the current wait for a save began; 0 if none is due */
-    char configured_tags[HS_TAGS_SIZE], default_tags[HS_TAGS_SIZE];
+    char configured_tags[HS_TAGS_SIZE];
     void (*ask)(void *ctx); /* NULL: nothing */
     void *ask_ctx;
     char reason[STORE_REASON_MAX]; /* of the last failure, "" after a success */

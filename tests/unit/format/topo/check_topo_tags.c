@@ -35,12 +35,14 @@ START_TEST(tags_are_sorted_and_a_key_has_one_value)
 }
 END_TEST
 
-START_TEST(only_a_default_with_another_value_is_dropped)
+START_TEST(a_default_needs_a_free_key_and_room)
 {
-    char tags[HS_TAGS_SIZE] = "deleted=1\nkept=1\nline=1\nset=1\n";
+    char tags[HS_TAGS_SIZE] = "other=1\nsame=1\n", defaults[HS_TAGS_SIZE], added[HS_TAGS_SIZE];
 
-    hs_tags_drop_overridden(tags, "deleted=1\nkept=1\nset=1\n", "kept=1\nline=2\nset=2\n");
-    ck_assert_str_eq(tags, "deleted=1\nkept=1\nline=1\n");
+    snprintf(defaults, sizeof(defaults), "a=%0*d\nb=\nother=\nsame=1\n", HS_TAGS_BYTES_MAX - 12, 0);
+    ck_assert_uint_eq(hs_tags_add_defaults(tags, defaults, added), 1);
+    ck_assert_str_eq(added + strcspn(added, "\n"), "\n");
+    ck_assert_str_eq(tags + strcspn(tags, "\n"), "\nother=1\nsame=1\n");
 }
 END_TEST
 
@@ -133,7 +135,7 @@ int main(void)
     tcase_add_test(t, keys_and_values_may_have_512_bytes);
     tcase_add_test(t, the_largest_set_fills_its_buffer);
     tcase_add_test(t, malformed_texts_are_no_sets);
-    tcase_add_test(t, only_a_default_with_another_value_is_dropped);
+    tcase_add_test(t, a_default_needs_a_free_key_and_room);
     tcase_add_test(t, only_the_difference_of_two_sets_is_followed);
     tcase_add_test(t, a_key_may_have_any_letter_or_digit_and_five_signs);
     suite_add_tcase(s, t);
