@@ -61,13 +61,19 @@ static bool grants_access(const struct conf_row *row)
            row->off == offsetof(struct hs_conf, bus_allow);
 }
 
+static bool may_restrict(const struct conf_row *row)
+{
+    return grants_access(row) || strcmp(row->name, "guard-auth-networks") == 0 ||
+           strncmp(row->name, "tls-", strlen("tls-")) == 0;
+}
+
 /* The client tables are sized at the start, and so are a guard's threads. Another `fleet` has other
  * defaults. A missing line opens nothing, because its file may be empty for a moment. */
 static bool needs_restart(const struct hs_conf_changes *x, const struct conf_row *row,
                           const struct hs_conf *running)
 {
     if (has_edit_of(x, "fleet") ||
-        (grants_access(row) && !x->loaded->places[row - conf_table].is_set))
+        (may_restrict(row) && !x->loaded->places[row - conf_table].is_set))
         return true;
     if (row->off == offsetof(struct hs_conf, maxclients))
         return x->written->maxclients > x->clients_max;
@@ -84,13 +90,14 @@ static bool take_row(const struct hs_conf *from, struct hs_conf *to, uint32_t i,
 }
 
 /* A default user that needs no login may appear without any edit of its line: it is in the ACL
- * file, and the `user` line that overrode it is missing. */
+ * file, and the `user` line that overrode it is missing. The users of an ACL file that the running
+ * node does not have would pass for users of commands, which CONFIG REWRITE saves. */
 static bool users_need_restart(const struct hs_conf_changes *x, const struct hs_conf *running)
 {
     const char *rules = hs_conf_user(x->written, "default", strlen("default"));
     bool is_edited = rules != NULL && !conf_has_user(x->applied, rules - strlen("default "));
 
-    return awaits_barrier(x) ||
+    return awaits_barrier(x) || has_edit_of(x, "aclfile") ||
            (is_edited && conf_needs_login(running) && !conf_needs_login(x->written));
 }
 

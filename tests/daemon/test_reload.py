@@ -217,6 +217,25 @@ class Reload(Files):
         self.wait(lambda: seen() == ["row", "a"])
         self.assertNotIn("hearsayTags", pathlib.Path(node.dir, "nodes.conf").read_text())
 
+    def test_a_deleted_tls_restriction_waits_for_a_restart(self):
+        lines = {"tls-protocols": "TLSv1.3", "tls-expected-peer-name": "node"}
+        node = self.member("".join(f"{name} {value}\n" for name, value in lines.items()))
+        self.reload(node, "timeout 1000\n")
+        self.wait(lambda: "Reloaded 'timeout'" in node.read_log())
+        for name, value in lines.items():
+            self.assertEqual(node.call("CONFIG", "GET", name), [name, value])
+            self.assertIn(f"'{name}' is no longer set", node.read_log())
+
+    def test_the_users_of_a_new_acl_file_wait_with_its_directive(self):
+        users = self.home / "users.acl"
+        users.write_text("user app on >secret +ping\n")
+        node = self.member("")
+        self.reload(node, f"aclfile {users}\n")
+        self.wait(lambda: "aclfile" in self.problem(node, "restart-needed"))
+        self.assertEqual(node.call("ACL", "USERS"), ["default"])
+        self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
+        self.assertNotIn("user app", self.file.read_text())
+
     def test_a_rewrite_is_no_edit(self):
         node = self.member("timeout 5\n")
         for words in ("CONFIG SET timeout 6", "ACL SETUSER gone on >g +ping", "CONFIG REWRITE",
