@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 enum {
     HS_TAGS_BYTES_MAX = 512, /* total size of one member's keys and values */
@@ -22,6 +23,12 @@ enum {
 struct hs_tag {
     const char *key, *value;
     size_t key_n, value_n;
+};
+
+/* The defaults that a set has taken. */
+struct hs_default_tags {
+    char tags[HS_TAGS_SIZE];
+    uint32_t crowded_n; /* further defaults, for which the set had no room */
 };
 
 enum hs_tags_err {
@@ -50,10 +57,8 @@ enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag);
 enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others);
 /* Drops the keys of `others`, whatever their values. */
 void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others);
-/* Adds each of `defaults` whose key and room are free, and makes those the set `added`. Returns how
- * many had no room. */
-size_t hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *defaults,
-                            char added[HS_TAGS_SIZE]);
+/* Adds each of `offered` whose key and room are free. */
+struct hs_default_tags hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *offered);
 /* Applies the difference between the sets `before` and `after`. */
 enum hs_tags_err hs_tags_follow(char tags[HS_TAGS_SIZE], const char *before, const char *after);
 

@@ -263,9 +263,7 @@ struct hs_topo {
     const char *kept_vars; /* unknown fields of the vars line, or NULL */
     /* In nodes.conf only: the local node's configured tags when the file was written, or NULL. */
     const char *configured_tags;
-    /* Those of the local node's tags that are defaults. At the boot, the defaults to offer. */
-    char default_tags[HS_TAGS_SIZE];
-    uint32_t crowded_tags_n;           /* defaults for which the other tags leave no room */
+    struct hs_default_tags defaults; /* among the local node's tags; at the boot, those to offer */
     struct hs_topo_stream last_stream; /* only in nodes.conf; zeros for none */
     char *strings;                     /* the block's string area */
     uint32_t strings_n, strings_max;

@@ -64,7 +64,7 @@ void daemon_reload_tags(struct daemon *d, const char *lines, struct hs_status_re
     char tags[HS_TAGS_SIZE];
     uint32_t reader = daemon_reader(d, READER_MAIN);
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    subtract(tags, hs_topo_tags(&view->topo->nodes[0]), view->topo->default_tags, true);
+    subtract(tags, hs_topo_tags(&view->topo->nodes[0]), view->topo->defaults.tags, true);
     hs_snapshot_end(d->snapshot, reader);
     const char *why = apply_lines(d, tags, lines);
     if (why == NULL)
@@ -77,6 +77,6 @@ void daemon_configure_tags(struct daemon *d)
 {
     memcpy(d->configured_tags, d->conf.announce_tags, HS_TAGS_SIZE);
     hs_store_configure_tags(d->store, d->boot, d->configured_tags);
-    memcpy(d->boot->default_tags, d->server.tags, HS_TAGS_SIZE);
+    memcpy(d->boot->defaults.tags, d->server.tags, HS_TAGS_SIZE);
     d->has_default_tags = d->server.tags[0] != '\0';
 }

@@ -114,19 +114,18 @@ void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others)
         drop(tags, tag.key, tag.key_n);
 }
 
-size_t hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *defaults, char added[HS_TAGS_SIZE])
+struct hs_default_tags hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *offered)
 {
-    size_t crowded_n = 0;
-    added[0] = '\0';
-    for (struct hs_tag tag, found; hs_tags_next(&defaults, &tag);) {
+    struct hs_default_tags added = {0};
+    for (struct hs_tag tag, found; hs_tags_next(&offered, &tag);) {
         if (hs_tags_find(tags, tag.key, tag.key_n, &found))
             continue;
         if (hs_tags_put(tags, &tag) == HS_TAGS_OK)
-            hs_tags_put(added, &tag); /* a subset always fits */
+            hs_tags_put(added.tags, &tag); /* a subset always fits */
         else
-            crowded_n++;
+            added.crowded_n++;
     }
-    return crowded_n;
+    return added;
 }
 
 /* The key is not in the set, and the tag fits. */

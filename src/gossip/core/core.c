@@ -162,7 +162,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
         core_set_shard(c, SELF, shard.hex);
     }
     core_tags_set_own(c, hs_topo_tags(&boot->nodes[0]));
-    core_tags_offer(c, boot->default_tags);
+    core_tags_offer(c, boot->defaults.tags);
     core_services_set_drained(c, boot->nodes[0].is_drained);
     if (boot->nodes[0].self_report != NULL)
         core_self_report_set(c, boot->nodes[0].self_report);

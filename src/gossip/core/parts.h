@@ -206,8 +206,7 @@ struct own {
     struct hs_node_id inviter;
     char self_report[HS_HOSTNAME_MAX + 1]; /* self_report.h; the core does not read it */
     char offered_tags[HS_TAGS_SIZE];       /* the defaults; see tag_commands.c */
-    char default_tags[HS_TAGS_SIZE];       /* the offered tags that are in effect */
-    uint32_t crowded_tags_n;               /* the offered tags that have no room */
+    struct hs_default_tags defaults;       /* the offered tags that are in effect */
 };
 
 /* roll_call.c */

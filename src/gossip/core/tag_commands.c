@@ -8,16 +8,13 @@
 static void get_chosen_tags(const struct hs_core *c, char text[HS_TAGS_SIZE])
 {
     memcpy(text, core_tags_of(c, SELF), core_tags_size(c, SELF));
-    hs_tags_drop_all(text, c->own.default_tags);
+    hs_tags_drop_all(text, c->own.defaults.tags);
 }
 
 /* Returns whether the tags in effect have changed. */
 static bool set_chosen_tags(struct hs_core *c, char text[HS_TAGS_SIZE])
 {
-    struct own *own = &c->own;
-
-    own->crowded_tags_n =
-        (uint32_t)hs_tags_add_defaults(text, own->offered_tags, own->default_tags);
+    c->own.defaults = hs_tags_add_defaults(text, c->own.offered_tags);
     bool has_changed = strcmp(text, core_tags_of(c, SELF)) != 0;
 
     core_tags_set_own(c, text);

@@ -43,7 +43,7 @@ size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t)
 {
     char own[HS_TAGS_SIZE];
     snprintf(own, sizeof(own), "%s", t->nodes_n > 0 ? hs_topo_tags(&t->nodes[0]) : "");
-    hs_tags_drop_all(own, t->default_tags);
+    hs_tags_drop_all(own, t->defaults.tags);
     size_t n = put_var(to, tags_name, own);
     if (t->nodes_n > 0 && t->nodes[0].is_drained)
         n += put_var(to + n, NODESCONF_DRAINED, "1");

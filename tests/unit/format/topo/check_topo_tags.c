@@ -37,11 +37,12 @@ END_TEST
 
 START_TEST(a_default_needs_a_free_key_and_room)
 {
-    char tags[HS_TAGS_SIZE] = "other=1\nsame=1\n", defaults[HS_TAGS_SIZE], added[HS_TAGS_SIZE];
+    char tags[HS_TAGS_SIZE] = "other=1\nsame=1\n", defaults[HS_TAGS_SIZE];
 
     snprintf(defaults, sizeof(defaults), "a=%0*d\nb=\nother=\nsame=1\n", HS_TAGS_BYTES_MAX - 12, 0);
-    ck_assert_uint_eq(hs_tags_add_defaults(tags, defaults, added), 1);
-    ck_assert_str_eq(added + strcspn(added, "\n"), "\n");
+    struct hs_default_tags added = hs_tags_add_defaults(tags, defaults);
+    ck_assert_uint_eq(added.crowded_n, 1);
+    ck_assert_uint_eq(hs_tags_count(added.tags), 1);
     ck_assert_str_eq(tags + strcspn(tags, "\n"), "\nother=1\nsame=1\n");
 }
 END_TEST
