@@ -73,11 +73,32 @@ class Exclusion(DiscoveryCase):
             self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
         self.wait(lambda: "seeds reject it" in str(first.call("PUBLISH", "news", "x")), 60)
 
-    def test_a_stale_seed_does_not_reject_a_restarted_member_before_its_peer_answers(self):
-        seed, first, second = (self.member(i, "--cluster-node-timeout", "20s") for i in (1, 2, 3))
+    def key(self):
+        path = self.directory() / "key"
+        path.touch(0o600)
+        path.write_bytes(subprocess.check_output([lib.CTL, "keygen"]))
+        return "--cluster-key-file", path
+
+    def test_a_seed_of_another_name_does_not_reject_a_member_before_its_peer_answers(self):
+        self.restart_beside_a_stale_seed((), ("--fleet", "other"))
+
+    def test_a_seed_with_another_key_does_not_reject_a_member_before_its_peer_answers(self):
+        self.restart_beside_a_stale_seed(self.key(), self.key())
+
+    def test_a_rejected_member_is_rejected_again_after_a_planned_restart(self):
+        self.member(1)
+        stranger = self.member(2, "--fleet", "other", "--cluster-node-timeout", "600s")
+        for _ in range(2):
+            self.wait(lambda: "seeds reject it" in str(stranger.call("PUBLISH", "news", "x")))
+            stranger.stop(signal.SIGUSR2)
+            stranger.start()
+
+    def restart_beside_a_stale_seed(self, ours, theirs):
+        seed, first, second = (self.member(i, "--cluster-node-timeout", "20s", *ours)
+                               for i in (1, 2, 3))
         self.settle([seed, first, second])
         seed.stop()
-        self.member(1, "--fleet", "other")
+        self.member(1, *theirs)
         first.stop(signal.SIGUSR2)
         second.pause()
         first.start()

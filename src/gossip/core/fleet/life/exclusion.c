@@ -33,6 +33,16 @@ static bool was_admitted(const struct fleet *f)
     return f->joined_at != 0 && !f->was_removed;
 }
 
+/* Whether a member can still admit this node without a seed, because one of the two is in a
+ * planned restart. A witness that has rejected this process ends that hope. */
+static bool awaits_member(const struct fleet *f)
+{
+    if (f->was_removed || (f->restart.is_rejected && !was_admitted(f)))
+        return false;
+    return f->counts[MEMBER_RESTARTING] > 0 ||
+           (f->restart.is_catching_up && f->counts[MEMBER_ALIVE] > 0);
+}
+
 /* Call before the dial or the attempt at node `ix` ends. A proxy closes connections in a partition
  * too, so a member that has been admitted needs certain evidence, or its own removal. */
 void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejection)
@@ -46,20 +56,17 @@ void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejectio
     if (fleet_is_seed_attempt(c, ix)) {
         f->join.rejection = rejection > f->join.rejection ? rejection : f->join.rejection;
         f->join.rejections_n++;
-    } else if (!has_other_seeds && !was_admitted(f) && rejection == REJECTION_CERTAIN) {
+    } else if (!has_other_seeds && !was_admitted(f) && !awaits_member(f) &&
+               rejection == REJECTION_CERTAIN) {
         set_rejected(c, true); /* the former members stand in for the seeds */
     }
 }
 
-/* A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member.
- * During a planned restart, of this node or of a peer, the members can admit it without a seed. */
+/* A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member. */
 static bool are_enough(const struct fleet *f)
 {
-    bool awaits_peer = f->counts[MEMBER_RESTARTING] > 0;
-
-    if (was_admitted(f))
-        return !awaits_peer && 2 * f->join.rejections_n + f->join.is_seed > f->join.seeds_n;
-    return f->was_removed || f->restart.is_rejected || !(awaits_peer || f->restart.is_catching_up);
+    return !awaits_member(f) &&
+           (!was_admitted(f) || 2 * f->join.rejections_n + f->join.is_seed > f->join.seeds_n);
 }
 
 /* Call at the end of a round. A seed that is stopping closes a connection too, but not twice. */
