@@ -102,6 +102,7 @@ struct join {
     bool knows_seeds; /* every name in `join` is resolved */
     struct hs_topo_seeds results;
     bool has_other_seed;         /* the current round has found a seed to wait for */
+    bool has_skipped_seed;       /* the current round could not start an attempt */
     bool is_seed;                /* the current round has found this node */
     enum rejection rejection;    /* the strongest of the current round */
     uint32_t rejections_n;       /* in the current round */

@@ -78,7 +78,8 @@ void fleet_judge_round(struct hs_core *c)
 
     if (is_turned_away && (j->rejection == REJECTION_CERTAIN || j->was_turned_away))
         set_rejected(c, true);
-    else if (!is_turned_away && j->results.is_only_seed && fleet_awaited_n(c) == 0)
+    else if (!is_turned_away && !j->has_skipped_seed && j->results.is_only_seed &&
+             fleet_awaited_n(c) == 0)
         set_rejected(c, false); /* nobody is left who could admit this node */
     j->was_turned_away = is_turned_away;
     j->rejection = REJECTION_NONE;

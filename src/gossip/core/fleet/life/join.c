@@ -115,9 +115,12 @@ static void try_next_seed(struct hs_core *c)
         return;
     }
     j->results.has_failed[s - j->seeds] = false;
-    if (s->cport == 0 || is_listed(c, s) ||
-        (!fleet_attempt_start(c, s, TARGET_SEED) && !fleet_has_departed(c, s)))
+    if (s->cport == 0 || is_listed(c, s)) {
         j->has_other_seed = true;
+    } else if (!fleet_attempt_start(c, s, TARGET_SEED)) {
+        j->has_skipped_seed = true;
+        j->has_other_seed |= !fleet_has_departed(c, s);
+    }
 }
 
 /* Hosts that do not answer can use up a round's attempts, so each group starts a round in turn. */
@@ -147,7 +150,7 @@ static void try_seeds(struct hs_core *c)
         return;
     if (j->round_at != NEVER && j->seeds_n > 0 && fleet_is_due(c, j->round_at)) {
         j->round_at = NEVER;
-        j->has_other_seed = j->is_seed = false;
+        j->has_other_seed = j->has_skipped_seed = j->is_seed = false;
         j->untried_n = j->seeds_n;
         j->seed_ix = first_seed_ix(c);
     }

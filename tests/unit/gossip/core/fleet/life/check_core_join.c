@@ -297,6 +297,33 @@ START_TEST(a_seed_that_is_being_dialled_as_a_living_contact_is_awaited)
 }
 END_TEST
 
+START_TEST(a_rejection_lasts_while_the_seed_is_being_dialled_as_a_contact)
+{
+    enum { STEP_MS = 100, RUN_MS = 300000 };
+    struct hs_topo *boot = nodes_conf(1);
+    uint32_t answered_n = 0;
+    bool was_rejected = false;
+
+    boot->nodes[1].flags |= HS_NODE_FAIL;
+    silence(1, 1);
+    start_from(boot);
+    set_seed(1);
+    for (int ms = 0; ms < RUN_MS; ms += STEP_MS) {
+        bool is_dialled = peers[1].dials_n > answered_n;
+
+        answered_n = peers[1].dials_n;
+        run(STEP_MS);
+        if (is_dialled)
+            dial_fails(1, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
+        bool is_rejected = view()->exclusion == HS_EXCLUDED_REJECTED;
+
+        ck_assert_msg(is_rejected || !was_rejected, "included again after %d ms", ms);
+        was_rejected = is_rejected;
+    }
+    ck_assert(was_rejected);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_join");
@@ -326,6 +353,7 @@ int main(void)
                         2);
     tcase_add_loop_test(t, a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, 0, 2);
     tcase_add_test(t, a_seed_that_is_being_dialled_as_a_living_contact_is_awaited);
+    tcase_add_test(t, a_rejection_lasts_while_the_seed_is_being_dialled_as_a_contact);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
