@@ -232,7 +232,10 @@ static inline void command(struct run *r)
         }
     }
     r->step(r, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
-    HS_ASSERT(r->replies == 1 || (r->replies == 0 && r->save_seq > r->saved_seq));
+    if (cmd.type == HS_CMD_DEFAULT_TAGS)
+        HS_ASSERT(r->replies == 0);
+    else
+        HS_ASSERT(r->replies == 1 || (r->replies == 0 && r->save_seq > r->saved_seq));
 }
 
 /* ---- frames ---- */
