@@ -1,6 +1,7 @@
 /* tag_commands.c - the commands that change this node's tags and services.
  *
- * Default tags only fill the keys and the room that the chosen tags leave, and are never saved.
+ * Chosen tags come from `tag` lines and HEARSAY TAG, and default tags from Consul's node_meta.
+ * Defaults only fill the keys and the room that the chosen tags leave, and are never saved.
  * A default therefore cannot replace, displace or delete a chosen tag.
  */
 #include "core_int.h"

@@ -1,9 +1,9 @@
 /* own_tags.c - the local node's tags and its drain in nodes.conf.
  *
  * Tags are two percent-encoded pairs of the vars line, where Redis and Valkey skip
- * unknown names. One pair holds the tags in effect, without the defaults, which each start reads
- * anew. The other holds the configured tags, so that the next start can tell an edit of the
- * configuration from a change by HEARSAY TAG.
+ * unknown names. One pair holds the tags in effect, except those from Consul's node_meta, because
+ * each start reads those from their files. The other pair holds the configured tags, so that the
+ * next start can distinguish an edit of the configuration from a change by HEARSAY TAG.
  */
 #include "store_int.h"
 

@@ -34,7 +34,7 @@ static bool was_admitted(const struct fleet *f)
 }
 
 /* Whether a member can still admit this node without a seed, because one of the two is in a
- * planned restart. A witness that has rejected this process ends that hope. */
+ * planned restart. False once a former member has refused this process's TLS handshake. */
 static bool awaits_member(const struct fleet *f)
 {
     if (f->was_removed || (f->restart.is_rejected && !was_admitted(f)))
