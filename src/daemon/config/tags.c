@@ -70,7 +70,7 @@ void daemon_reload_tags(struct daemon *d, const char *lines, struct hs_status_re
     if (why == NULL)
         why = apply_defaults(d);
     if (why != NULL)
-        hs_server_reload_failed(outcome, "The tags stay as they are", why);
+        hs_server_reload_failed(outcome, "The reload of the tags is incomplete", why);
 }
 
 void daemon_configure_tags(struct daemon *d)
