@@ -118,7 +118,7 @@ static void try_next_seed(struct hs_core *c)
     if (s->cport == 0 || is_listed(c, s)) {
         j->has_other_seed = true;
     } else if (!fleet_attempt_start(c, s, TARGET_SEED)) {
-        j->has_skipped_seed = true;
+        j->has_skipped_seed |= !fleet_is_in_round(c, s);
         j->has_other_seed |= !fleet_has_departed(c, s);
     }
 }

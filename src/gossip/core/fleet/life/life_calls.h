@@ -8,6 +8,7 @@
 /* attempts.c */
 bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
+bool fleet_is_in_round(const struct hs_core *c, const struct hs_seed *target);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome);
