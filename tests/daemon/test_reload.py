@@ -11,7 +11,7 @@ import tempfile
 
 import lib
 from lib import free_port
-from lib.daemon import HEARSAYD, run
+from lib.daemon import HEARSAYD, limit_files, run
 from lib.fleet_case import CTL, FleetCase, ctl, join, members, my_id
 
 
@@ -160,7 +160,7 @@ class Reload(Files):
 
     def test_a_rewrite_of_a_lowered_limit_is_no_edit(self):
         self.file.write_text("maxclients 9000\n")
-        node = self.node(program=("prlimit", "--nofile=4096", HEARSAYD, self.file)).start()
+        node = self.node(program=(HEARSAYD, self.file), preexec_fn=limit_files(4096)).start()
         self.assertLess(int(node.call("CONFIG", "GET", "maxclients")[1]), 9000)
         self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
         self.reload(node, self.file.read_text() + "timeout 7\n")
