@@ -143,6 +143,15 @@ class Keys(FleetCase):
         for wrong in "nobody", my_id(first):
             self.assertEqual(ctl(first, "keys", "--except", wrong).returncode, 2)
 
+    def test_the_key_check_passes_on_a_member_that_has_excluded_its_only_peer(self):
+        first = self.keyed(self.old, "--fleet", "one")
+        second = self.keyed(self.old, "--fleet", "one", "--name", "bad", *join(first))
+        self.settle([first, second])
+        self.install([first], self.new)
+        self.expect_problem(first, "cannot join")
+        self.assertEqual(ctl(first, "keys").returncode, 1)
+        self.assertEqual(ctl(first, "keys", "--except", "bad").returncode, 0)
+
     def test_the_key_check_names_a_stopped_member(self):
         first = self.keyed(self.old, "--fleet", "one")
         second = self.keyed(self.old, "--fleet", "one", "--name", "away", *join(first))

@@ -341,6 +341,13 @@ static bool needs_all_members(const struct survey *s)
             (s->expected_n > 0 && !has_expected_keys(s, own)));
 }
 
+/* A node that has excluded its only peer is isolated, but its list is still the whole fleet. */
+static bool covers_fleet(const struct survey *s)
+{
+    return standing_is_sound(&s->standing) ||
+           (s->standing.has_list && s->except != NULL && s->members_n == 1);
+}
+
 enum exit_status run_keys(const struct options *o)
 {
     struct server server;
@@ -354,7 +361,7 @@ enum exit_status run_keys(const struct options *o)
         fetch(&s, &server, false);
     if (s.keys_n == 0)
         die(EXIT_REFUSED, "%s has no cluster-key-file, or has left its fleet", server.address);
-    bool agree = standing_is_sound(&s.standing) && s.keys[0].first_n == s.members_n;
+    bool agree = covers_fleet(&s) && s.keys[0].first_n == s.members_n;
     for (uint32_t i = 0; i < s.keys_n; i++)
         agree = agree && s.keys[i].held_n == s.members_n;
     agree = agree && (o->expect == NULL || count_differing(&s) == 0);
