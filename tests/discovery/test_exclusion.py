@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 import lib
-from lib.discovery_case import WEB, DiscoveryCase, answers, ctl, host, hosts, metric, status
+from lib.discovery_case import PORT, WEB, DiscoveryCase, answers, ctl, host, hosts, metric, status
 from lib.fleet_case import events, my_id
 
 MISSED, CUT_OFF, CUT_OFF_OVER = (f"__hearsay__:{e}" for e in ("+missed", "+cut-off", "-cut-off"))
@@ -84,6 +84,31 @@ class Exclusion(DiscoveryCase):
 
     def test_a_seed_with_another_key_does_not_reject_a_member_before_its_peer_answers(self):
         self.restart_beside_a_stale_seed(self.key(), self.key())
+
+    def test_a_stranger_at_a_former_members_address_does_not_reject_the_last_member(self):
+        key = self.key()
+        first, second = self.member(1, *key), self.member(2, *key)
+        self.settle([first, second])
+        second.stop()
+        self.member(2, *self.key(), seed=2)
+        first.stop(signal.SIGUSR2)
+        first.start()
+        for _ in lib.during(4):
+            self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
+
+    def test_the_only_seed_stays_rejected_while_its_members_refuse_its_key(self):
+        key = _, path = self.key()
+        seed = self.member(1, *key, "--join", f"{host(1)}:{PORT}", "--service-hold-time", "1s")
+        self.settle([seed, self.member(2, *key), self.member(3, *key)])
+        seed.stop(signal.SIGUSR2)
+        path.write_bytes(subprocess.check_output([lib.CTL, "keygen"]))
+        seed.start()
+        self.wait(lambda: "seeds reject it" in str(seed.call("PUBLISH", "news", "x")))
+        for _ in lib.during(8):
+            self.assertIn("seeds reject it", str(seed.call("PUBLISH", "news", "x")))
+        seed.stop()
+        seed.start()
+        self.wait(lambda: "seeds reject it" in str(seed.call("PUBLISH", "news", "x")))
 
     def test_a_rejected_member_is_rejected_again_after_a_planned_restart(self):
         self.member(1)

@@ -102,12 +102,12 @@ struct join {
     bool knows_seeds; /* every name in `join` is resolved */
     struct hs_topo_seeds results;
     bool has_other_seed;         /* the current round has found a seed to wait for */
-    bool has_skipped_seed;       /* the current round could not start an attempt */
     bool is_seed;                /* the current round has found this node */
     enum rejection rejection;    /* the strongest of the current round */
     uint32_t rejections_n;       /* in the current round */
     bool was_turned_away;        /* in the previous round */
     bool is_rejected;            /* see HS_EXCLUDED_REJECTED */
+    int64_t rejected_at;         /* when that was last confirmed */
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t group_ix, contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;

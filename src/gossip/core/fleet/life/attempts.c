@@ -34,17 +34,6 @@ static bool is_target(const struct hs_seed *target, const char *ip, uint16_t cpo
     return target->cport == cport && strcmp(target->ip, ip) == 0;
 }
 
-/* Whether the current round of the seeds already has an attempt at the address. */
-bool fleet_is_in_round(const struct hs_core *c, const struct hs_seed *target)
-{
-    const struct attempt *all = c->fleet.join.attempts;
-
-    for (uint32_t i = 0; i < ATTEMPTS_MAX; i++)
-        if (all[i].node != SELF && is_target(&all[i].target, target->ip, target->cport))
-            return all[i].kind != TARGET_CONTACT;
-    return false;
-}
-
 /* Returns false if there is no room, or if an attempt at that address is under way. */
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind)
 {

@@ -1,14 +1,18 @@
 /* exclusion.c - decides whether this node is outside its fleet, instead of merely cut off.
  *
- * Silence may end at any moment, and the repair buffer bridges it. A rejection lasts until an
+ * Silence may end at any moment, and the repair buffer bridges it. A rejection recurs until an
  * operator acts. Only a whole round of the seeds decides, because the next seed may admit the node.
  *
  * An isolated node is rejected after a round in which a seed had other keys or another name. A
  * closed connection, or a reply without a record, must recur in two rounds, and counts only before
  * the first admission or after a removal. For a node without other seeds, the keys of its former
  * members count.
+ *
+ * A rejection ends with an admission, or when nobody has repeated it for REJECTION_MS.
  */
 #include "fleet/fleet_calls.h"
+
+enum { REJECTION_MS = 120000 }; /* outlasts a seed's restart, and a turn through the contacts */
 
 /* Whether the node is the placeholder of a seed, or of a member that a seed has named. */
 bool fleet_is_seed_attempt(const struct hs_core *c, uint16_t ix)
@@ -21,11 +25,23 @@ bool fleet_is_seed_attempt(const struct hs_core *c, uint16_t ix)
     return false;
 }
 
-static void set_rejected(struct hs_core *c, bool is_rejected)
+static void reject(struct hs_core *c)
 {
-    if (c->fleet.join.is_rejected != is_rejected)
+    if (!c->fleet.join.is_rejected)
         core_changed(c);
-    c->fleet.join.is_rejected = is_rejected;
+    c->fleet.join.is_rejected = true;
+    c->fleet.join.rejected_at = c->now.mono.ms;
+}
+
+/* The address of a member that has left or failed may belong to any host by now. */
+static bool is_at_awaited_address(const struct hs_core *c, uint16_t ix)
+{
+    struct address address = core_known_address(c, ix);
+
+    for (const struct contact *k = c->contacts.v; k < c->contacts.v + c->contacts.n; k++)
+        if (k->is_awaited && k->cport == address.cport && strcmp(k->ip, address.ip) == 0)
+            return true;
+    return false;
 }
 
 static bool was_admitted(const struct fleet *f)
@@ -57,8 +73,8 @@ void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejectio
         f->join.rejection = rejection > f->join.rejection ? rejection : f->join.rejection;
         f->join.rejections_n++;
     } else if (!has_other_seeds && !was_admitted(f) && !awaits_member(f) &&
-               rejection == REJECTION_CERTAIN) {
-        set_rejected(c, true); /* the former members stand in for the seeds */
+               rejection == REJECTION_CERTAIN && is_at_awaited_address(c, ix)) {
+        reject(c); /* the former members stand in for the seeds */
     }
 }
 
@@ -77,13 +93,21 @@ void fleet_judge_round(struct hs_core *c)
         j->rejection != REJECTION_NONE && are_enough(&c->fleet) && c->own.life == HS_LIFE_JOINING;
 
     if (is_turned_away && (j->rejection == REJECTION_CERTAIN || j->was_turned_away))
-        set_rejected(c, true);
-    else if (!is_turned_away && !j->has_skipped_seed && j->results.is_only_seed &&
-             fleet_awaited_n(c) == 0)
-        set_rejected(c, false); /* nobody is left who could admit this node */
+        reject(c);
     j->was_turned_away = is_turned_away;
     j->rejection = REJECTION_NONE;
     j->rejections_n = 0;
+}
+
+/* A silent seed prolongs a round, so a round that is under way may still repeat the rejection. */
+void fleet_review_exclusion(struct hs_core *c)
+{
+    struct join *j = &c->fleet.join;
+
+    if (j->is_rejected && j->round_at != NEVER && fleet_is_due(c, j->rejected_at + REJECTION_MS)) {
+        j->is_rejected = false;
+        core_changed(c);
+    }
 }
 
 enum hs_exclusion hs_core_exclusion(const struct hs_core *c)

@@ -115,12 +115,10 @@ static void try_next_seed(struct hs_core *c)
         return;
     }
     j->results.has_failed[s - j->seeds] = false;
-    if (s->cport == 0 || is_listed(c, s)) {
+    if (s->cport == 0 || is_listed(c, s))
         j->has_other_seed = true;
-    } else if (!fleet_attempt_start(c, s, TARGET_SEED)) {
-        j->has_skipped_seed |= !fleet_is_in_round(c, s);
+    else if (!fleet_attempt_start(c, s, TARGET_SEED))
         j->has_other_seed |= !fleet_has_departed(c, s);
-    }
 }
 
 /* Hosts that do not answer can use up a round's attempts, so each group starts a round in turn. */
@@ -150,7 +148,7 @@ static void try_seeds(struct hs_core *c)
         return;
     if (j->round_at != NEVER && j->seeds_n > 0 && fleet_is_due(c, j->round_at)) {
         j->round_at = NEVER;
-        j->has_other_seed = j->has_skipped_seed = j->is_seed = false;
+        j->has_other_seed = j->is_seed = false;
         j->untried_n = j->seeds_n;
         j->seed_ix = first_seed_ix(c);
     }
@@ -227,6 +225,7 @@ void fleet_review_join(struct hs_core *c)
     if (j->round_at != NEVER) /* the fleet may have shrunk */
         j->round_at = sooner(j->round_at, c->now.mono.ms + 2 * member_pause_ms(c));
     try_seeds(c);
+    fleet_review_exclusion(c);
     if (c->contacts.n > 0 && c->now.mono.ms >= j->contacts_at)
         try_contacts(c);
 }

@@ -8,7 +8,6 @@
 /* attempts.c */
 bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
-bool fleet_is_in_round(const struct hs_core *c, const struct hs_seed *target);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome);
@@ -31,6 +30,7 @@ void fleet_review_cut_off(struct hs_core *c);
 bool fleet_is_seed_attempt(const struct hs_core *c, uint16_t ix);
 void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejection);
 void fleet_judge_round(struct hs_core *c);
+void fleet_review_exclusion(struct hs_core *c);
 
 /* gaps.c */
 void fleet_gaps_state(struct hs_core *c, uint16_t ix, enum member_state old);

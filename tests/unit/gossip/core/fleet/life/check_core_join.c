@@ -297,63 +297,6 @@ START_TEST(a_seed_that_is_being_dialled_as_a_living_contact_is_awaited)
 }
 END_TEST
 
-START_TEST(a_rejection_lasts_while_the_seed_is_being_dialled_as_a_contact)
-{
-    enum { STEP_MS = 100, RUN_MS = 300000 };
-    struct hs_topo *boot = nodes_conf(1);
-    uint32_t answered_n = 0;
-    bool was_rejected = false;
-
-    boot->nodes[1].flags |= HS_NODE_FAIL;
-    silence(1, 1);
-    start_from(boot);
-    set_seed(1);
-    for (int ms = 0; ms < RUN_MS; ms += STEP_MS) {
-        bool is_dialled = peers[1].dials_n > answered_n;
-
-        answered_n = peers[1].dials_n;
-        run(STEP_MS);
-        if (is_dialled)
-            dial_fails(1, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
-        bool is_rejected = view()->exclusion == HS_EXCLUDED_REJECTED;
-
-        ck_assert_msg(is_rejected || !was_rejected, "included again after %d ms", ms);
-        was_rejected = is_rejected;
-    }
-    ck_assert(was_rejected);
-}
-END_TEST
-
-/* Each dial of peer 1 fails after `delay_ms`, until the exclusion is the expected one. */
-static void fail_dials_until(enum hs_exclusion expected, enum hs_dial_outcome outcome, int delay_ms,
-                             uint32_t *failed_n)
-{
-    for (int ms = 0; view()->exclusion != expected; ms += delay_ms) {
-        bool is_dialled = peers[1].dials_n > *failed_n;
-
-        ck_assert_int_lt(ms, HOUR_MS);
-        *failed_n = peers[1].dials_n;
-        run(delay_ms);
-        if (is_dialled)
-            dial_fails(1, (struct hs_event){.dial_failed.outcome = outcome});
-    }
-}
-
-START_TEST(a_rejection_ends_when_a_departed_seed_that_is_named_twice_falls_silent)
-{
-    struct hs_topo *boot = nodes_conf(1);
-    struct hs_seed seeds[] = {seed_of(1), seed_of(1)};
-    uint32_t failed_n = 0;
-
-    boot->nodes[1].flags |= HS_NODE_FAIL;
-    silence(1, 1);
-    start_from(boot);
-    set_seeds(seeds, 2, true);
-    fail_dials_until(HS_EXCLUDED_REJECTED, HS_DIAL_REJECTED, 100, &failed_n);
-    fail_dials_until(HS_INCLUDED, HS_DIAL_ERROR, 2000, &failed_n);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("core_join");
@@ -383,8 +326,6 @@ int main(void)
                         2);
     tcase_add_loop_test(t, a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, 0, 2);
     tcase_add_test(t, a_seed_that_is_being_dialled_as_a_living_contact_is_awaited);
-    tcase_add_test(t, a_rejection_lasts_while_the_seed_is_being_dialled_as_a_contact);
-    tcase_add_test(t, a_rejection_ends_when_a_departed_seed_that_is_named_twice_falls_silent);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
