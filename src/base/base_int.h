@@ -83,6 +83,7 @@ void base_allow_huge_pages(bool allows);
 void base_kept_replace(const char *path, const char *text, size_t n, mode_t mode);
 /* Notes a write within the file. */
 void base_kept_overwrite(const char *path, size_t off, const char *text, size_t n);
+bool base_kept_has(const char *path);
 const char *base_kept_dir(void);
 /* The path after that one, or the first path after NULL. NULL at the end. */
 const char *base_kept_next(const char *path);

@@ -105,14 +105,20 @@ static int replace(const struct hs_save *s)
     return err;
 }
 
+/* A new file is noted only after its save, or a review would report it as deleted. */
 static void run(struct hs_job *job)
 {
     struct hs_save *s = (struct hs_save *)job;
-    if (s->method.overwrites)
+    if (s->method.overwrites) {
         base_kept_overwrite(s->path, s->method.off, s->text, s->n);
-    else
+        s->err = overwrite(s);
+    } else if (base_kept_has(s->path)) {
         base_kept_replace(s->path, s->text, s->n, s->method.mode);
-    s->err = s->method.overwrites ? overwrite(s) : replace(s);
+        s->err = replace(s);
+    } else {
+        s->err = replace(s);
+        base_kept_replace(s->path, s->text, s->n, s->method.mode);
+    }
 }
 
 static void notify(struct hs_job *job)

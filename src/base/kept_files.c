@@ -80,6 +80,14 @@ void base_kept_overwrite(const char *path, size_t off, const char *text, size_t 
     pthread_mutex_unlock(&files.lock);
 }
 
+bool base_kept_has(const char *path)
+{
+    pthread_mutex_lock(&files.lock);
+    bool has_path = find(path) != NULL;
+    pthread_mutex_unlock(&files.lock);
+    return has_path;
+}
+
 const char *base_kept_dir(void)
 {
     return files.dir;

@@ -69,6 +69,31 @@ START_TEST(a_full_disk_keeps_the_previous_file)
 }
 END_TEST
 
+START_TEST(a_file_is_not_missing_during_its_first_save)
+{
+    struct hs_save *s;
+    eventfd_t rung;
+    int err, done = eventfd(0, EFD_CLOEXEC);
+    ck_assert_int_eq(chdir(dir), 0);
+    hs_files_keep(dir);
+    ck_assert_int_eq(mkfifo(temporary, 0600), 0); /* the save waits for a reader, and then fails */
+    ck_assert_int_eq(hs_save_begin(&s, path, "new", 3, (struct hs_save_method){0}, done), 0);
+    for (int i = 0; i < 100; i++) {
+        usleep(1000);
+        hs_files_review(path);
+        ck_assert_int_eq(access(path, F_OK), -1);
+    }
+    int reader = open(temporary, O_RDONLY | O_CLOEXEC);
+    ck_assert_int_eq(eventfd_read(done, &rung), 0);
+    ck_assert(hs_save_collect(&s, &err));
+    ck_assert_int_eq(err, -ESPIPE);
+    hs_files_review(path);
+    expect("new");
+    close(reader);
+    close(done);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("save");
@@ -76,6 +101,7 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, a_save_replaces_the_whole_file);
     tcase_add_test(t, a_full_disk_keeps_the_previous_file);
+    tcase_add_test(t, a_file_is_not_missing_during_its_first_save);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
