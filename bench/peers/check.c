@@ -15,6 +15,8 @@ enum { FEW = 50, MANY = 100 };
 
 enum { SHORT_ENTRIES = 3 }; /* in a PING with which hearsayd opens or tests its own link */
 
+enum { NEWEST_ENTRIES = 32 }; /* in a full announcement, whatever the size of the cluster */
+
 static void check_header(struct worker *w, struct conn *c, const struct hs_view *v)
 {
     const uint8_t *p = v->frame;
@@ -88,7 +90,7 @@ static void check_gossip(struct worker *w, const struct conn *c, const struct hs
         return; /* the target does not know all peers yet */
     if (w->b->o->is_overlay)
         return; /* gossip only opens a link of the sparse mesh, and may have any length */
-    if (c->inbound && v->type == HS_MSG_PONG && healthy > wanted)
+    if (c->inbound && v->type == HS_MSG_PONG && (healthy > wanted || healthy == NEWEST_ENTRIES))
         return; /* hearsayd announces the members that have just joined */
     if (c->inbound && v->type == HS_MSG_PING && healthy == SHORT_ENTRIES)
         return;

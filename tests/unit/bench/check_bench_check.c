@@ -59,6 +59,11 @@ static void set_up_half(void)
     set_up_peers(PEERS / 2);
 }
 
+static void set_up_many(void)
+{
+    set_up_peers(PEERS * 5);
+}
+
 static void tear_down(void)
 {
     world_destroy(&bench.world);
@@ -155,6 +160,16 @@ END_TEST
 START_TEST(two_too_few_of_50_peers_are_seen)
 {
     entries_n -= 2;
+    expect(BAD_COUNT);
+}
+END_TEST
+
+START_TEST(only_the_targets_link_may_announce_the_32_newest_members)
+{
+    conn.inbound = true;
+    entries_n = 32;
+    expect(FAULTS);
+    conn.inbound = false;
     expect(BAD_COUNT);
 }
 END_TEST
@@ -293,6 +308,11 @@ int main(void)
     tcase_add_checked_fixture(t, set_up_half, tear_down);
     tcase_add_test(t, one_too_few_of_50_peers_is_chance);
     tcase_add_test(t, two_too_few_of_50_peers_are_seen);
+    suite_add_tcase(s, t);
+
+    t = tcase_create("five hundred peers");
+    tcase_add_checked_fixture(t, set_up_many, tear_down);
+    tcase_add_test(t, only_the_targets_link_may_announce_the_32_newest_members);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
