@@ -127,7 +127,7 @@ class Exclusion(DiscoveryCase):
         first.stop(signal.SIGUSR2)
         second.pause()
         first.start()
-        for _ in lib.during(2):
+        for _ in lib.during(5):
             self.assertEqual(first.call("PUBLISH", "news", "x"), 0)
         second.resume()
         self.assertNotIn("+cut-off", events(first))

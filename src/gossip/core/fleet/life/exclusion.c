@@ -56,7 +56,7 @@ static bool awaits_member(const struct fleet *f)
     if (f->was_removed || (f->restart.is_rejected && !was_admitted(f)))
         return false;
     return f->counts[MEMBER_RESTARTING] > 0 ||
-           (f->restart.is_catching_up && f->counts[MEMBER_ALIVE] > 0);
+           (f->restart.is_catching_up && f->counts[MEMBER_ALIVE] + f->counts[MEMBER_SUSPECT] > 0);
 }
 
 /* Call before the dial or the attempt at node `ix` ends. A proxy closes connections in a partition
