@@ -29,14 +29,19 @@ static void stop_for(int64_t pause_ms, uint32_t grace_ms)
     s.now = now;
 }
 
-static bool resume(void)
+static bool resume_with(struct hs_topo *boot)
 {
-    start_from(nodes_conf(0));
+    start_from(boot);
     bool is_restored =
         hs_core_restore(s.core, (struct hs_checkpoint_reader){bytes, written.n}, &s.acts);
 
     hs_core_check(s.core);
     return is_restored;
+}
+
+static bool resume(void)
+{
+    return resume_with(nodes_conf(0));
 }
 
 static void joins_with_table(uint32_t i)
@@ -207,6 +212,46 @@ START_TEST(without_a_checkpoint_a_leave_waits_for_a_first_member)
 }
 END_TEST
 
+START_TEST(a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member)
+{
+    enum { SEED = 9 };
+    uint32_t failed_n = 0;
+
+    start_calm(1);
+    stop_for(400, GRACE_MS);
+    silence(1, SEED);
+    ck_assert(resume());
+    set_seed(SEED);
+    for (int ms = 0; ms < 3 * TIMEOUT_MS; ms += FLUSH_MS) {
+        if (peers[SEED].dials_n > failed_n) {
+            failed_n = peers[SEED].dials_n;
+            dial_fails(SEED, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
+        }
+        run(FLUSH_MS);
+        if (view()->is_catching_up)
+            ck_assert_int_eq(view()->exclusion, HS_INCLUDED);
+    }
+    ck_assert_int_eq(view()->exclusion, HS_EXCLUDED_REJECTED);
+}
+END_TEST
+
+START_TEST(a_node_that_drains_before_its_first_link_keeps_its_contacts)
+{
+    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
+
+    peers[1].abilities |= HS_ABLE_STREAMS;
+    start_calm(1);
+    stop_for(400, GRACE_MS);
+    silence(1, 1);
+    ck_assert(resume_with(nodes_conf(1)));
+    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1});
+    command((struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
+    run(3 * BEAT_MS / 2);
+    ck_assert_int_eq(view()->life, HS_LIFE_DRAINING);
+    ck_assert(core_is_contact(s.core, id_of(1)));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_checkpoint");
@@ -225,6 +270,8 @@ int main(void)
     tcase_add_test(t, a_seed_that_was_lost_before_the_restart_still_counts);
     tcase_add_test(t, a_hold_keeps_its_end);
     tcase_add_test(t, without_a_checkpoint_a_leave_waits_for_a_first_member);
+    tcase_add_test(t, a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member);
+    tcase_add_test(t, a_node_that_drains_before_its_first_link_keeps_its_contacts);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -199,7 +199,7 @@ static void try_contacts(struct hs_core *c)
     int64_t beat_ms = core_mesh_beat_ms(c);
     bool is_isolated = c->own.life == HS_LIFE_JOINING, is_urgent = false;
 
-    for (uint32_t i = c->contacts.n; i-- > 0 && !is_isolated;)
+    for (uint32_t i = c->contacts.n; i-- > 0 && c->own.life == HS_LIFE_MEMBER;)
         if (core_index_find(c, c->contacts.v[i].id.hex) != NIL16 ||
             c->now.mono.ms - c->contacts.v[i].added_at > CONTACT_MS)
             core_contact_drop(&c->contacts, i);
