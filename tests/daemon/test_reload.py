@@ -50,6 +50,16 @@ class Reload(Files):
         node.wait_ready()
         self.wait(lambda: node.call("HEARSAY", "MEMBERS", "TAG", "version", 2))
 
+    def test_a_reload_of_unchanged_settings_does_not_collide_with_config_set(self):
+        node = self.member("", "--enable-debug-command", "yes")
+        with node.client() as sleeper:
+            sleeper.send(b"DEBUG SLEEP 1\r\n")  # both changes start from the same settings
+            self.reload(node, "tag version 2\n")
+            self.assertEqual(node.call("CONFIG", "SET", "maxclients", 77), "OK")
+            self.assertEqual(sleeper.read(), "OK")
+        self.wait(lambda: node.call("HEARSAY", "MEMBERS", "TAG", "version", 2))
+        self.assertNotIn("at the same time", node.read_log())
+
     def test_edited_tags_spread_and_survive_a_rewrite_and_a_restart(self):
         node = self.member("tag version 1\ntag old x\n", "--tag", "flag=1")
         other = self.node("--fleet", "one", *join(node)).start()

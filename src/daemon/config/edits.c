@@ -30,6 +30,14 @@ static void log_changes(const struct reloads *r)
             hs_log(HS_LOG_NOTICE, "Reloaded '%s'.", hs_conf_name(i));
 }
 
+static bool has_changes(const struct reloads *r)
+{
+    for (uint32_t i = 0; i < hs_conf_count(); i++)
+        if (hs_conf_differs(&r->next, &r->running, i))
+            return true;
+    return strcmp(r->next.users, r->running.users) != 0;
+}
+
 static bool changes_tls(const struct reloads *r)
 {
     for (uint32_t i = 0; i < hs_conf_count(); i++)
@@ -86,7 +94,8 @@ static const char *apply(struct daemon *d, const struct hs_conf_changes *x, char
     take_running(d, r);
     if (!hs_conf_take_edits(x, &r->next, why, why_n))
         return why;
-    const char *fault = adopt(d, r, why, why_n);
+    /* An order makes a concurrent CONFIG SET fail, and log rotation sends SIGHUP too. */
+    const char *fault = has_changes(r) ? adopt(d, r, why, why_n) : NULL;
     if (fault == NULL)
         hs_conf_note_applied(&r->applied, x, &r->next);
     return fault;
