@@ -109,8 +109,9 @@ bool hs_owner_order(struct hs_owner *o, const struct hs_cmd *cmd);
  * request while hs_owner_has_conf_order() is true. By then, the snapshot has the result. */
 void hs_owner_order_conf(struct hs_owner *o, struct hs_request *req);
 bool hs_owner_has_conf_order(const struct hs_owner *o);
-/* What the last CONFIG REWRITE has written since the previous call, for hs_free(); or NULL. */
-struct hs_conf *hs_owner_take_rewritten(struct hs_owner *o);
+/* What the last CONFIG REWRITE has written since the previous call, for hs_free(); or NULL. It
+ * matches the configuration file only during hs_store_hold_tasks(). */
+struct hs_conf *hs_owner_take_rewritten(void);
 /* How often this node has finished leaving its fleet. Any thread. */
 uint32_t hs_owner_leaves(const struct hs_owner *o);
 /* Returns the monotonic time of the last tick, which stops advancing if the owner hangs or runs out

@@ -86,6 +86,10 @@ int hs_store_error(struct hs_store *s, char *text, size_t n);
 void hs_store_ask(struct hs_store *s, void (*run)(void *ctx), void *ctx);
 /* The number of completed hs_store_ask() tasks. */
 uint64_t hs_store_asked(const struct hs_store *s);
+/* Any thread: waits for a running task, and keeps later ones waiting until the same thread calls
+ * hs_store_release_tasks(). False, without a hold, if the task still runs after `seconds`. */
+bool hs_store_hold_tasks(struct hs_store *s, int seconds);
+void hs_store_release_tasks(struct hs_store *s);
 
 /* Sets the wake-up that follows each save or task. Call before submitting either. */
 void hs_store_notify(struct hs_store *s, struct hs_wake *owner);

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import select
 import signal
 import socket
 import subprocess
@@ -59,6 +60,27 @@ class Reload(Files):
             self.assertEqual(sleeper.read(), "OK")
         self.wait(lambda: node.call("HEARSAY", "MEMBERS", "TAG", "version", 2))
         self.assertNotIn("at the same time", node.read_log())
+
+    def test_a_rewrite_during_a_reload_is_not_undone(self):
+        included, empty = self.home / "included.conf", self.home / "empty.conf"
+        included.touch()
+        empty.touch()
+        node = self.member(f"timeout 100\nuser app on >old +@all\ninclude {included}\n")
+        included.unlink()
+        os.mkfifo(included)
+        node.process.send_signal(signal.SIGHUP)
+        with node.client() as client:
+            with included.open("w") as pipe:  # opens when the reload has read the main file
+                empty.rename(included)
+                self.assertEqual(client.call("CONFIG", "SET", "timeout", 200), "OK")
+                self.assertEqual(client.call("ACL", "SETUSER", "app", "resetpass", ">new"), "OK")
+                client.send(b"CONFIG REWRITE\r\n")
+                select.select([client.sock], [], [], 0.5)  # a rewrite may wait for the reload
+                pipe.write("tag reloaded yes\n")
+            self.assertEqual(client.read(), "OK")
+            self.wait(lambda: node.call("HEARSAY", "MEMBERS", "TAG", "reloaded", "yes"))
+            self.assertEqual(client.call("CONFIG", "GET", "timeout"), ["timeout", "200"])
+            self.assertEqual(client.call("AUTH", "app", "new"), "OK")
 
     def test_edited_tags_spread_and_survive_a_rewrite_and_a_restart(self):
         node = self.member("tag version 1\ntag old x\n", "--tag", "flag=1")

@@ -85,7 +85,7 @@ static const char *apply(struct daemon *d, const struct hs_conf_changes *x, char
     struct reloads *r = d->reloads;
     if (!daemon_await_conf_order(d))
         return "the owner thread is stalled";
-    struct hs_conf *rewritten = hs_owner_take_rewritten(d->owner);
+    struct hs_conf *rewritten = hs_owner_take_rewritten();
     if (rewritten != NULL) {
         hs_conf_restore_asked(rewritten);
         hs_conf_note_rewritten(&r->applied, rewritten, x->loaded);

@@ -6,6 +6,8 @@
  */
 #include "daemon_int.h"
 
+enum { REWRITE_WAIT_S = 5 }; /* a hung disk must not keep this thread from other signals */
+
 struct reload {
     struct hs_conf written;
     struct hs_conf_result loaded;
@@ -33,11 +35,21 @@ static void log_new_warnings(const struct hs_conf_result *old, const struct hs_c
     }
 }
 
-static void apply(struct daemon *d, const struct reload *r, struct hs_status_reload *outcome)
+/* Returns NULL, or why the files are unusable. CONFIG REWRITE waits meanwhile: if it came between
+ * the reading and the comparison, the values that it replaces would pass for edits. */
+static const char *read_and_apply(struct daemon *d, struct reload *r,
+                                  struct hs_status_reload *outcome)
 {
-    log_new_warnings(&d->loaded, &r->loaded);
-    daemon_apply_edits(d, &r->written, &r->loaded, outcome);
-    reload_plugins(d, &r->written, outcome);
+    if (!hs_store_hold_tasks(d->store, REWRITE_WAIT_S))
+        return "CONFIG REWRITE is still writing the file; send SIGHUP again";
+    bool is_valid = hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded) &&
+                    hs_commands_check_renamed(&r->written, &r->loaded);
+    if (is_valid) {
+        log_new_warnings(&d->loaded, &r->loaded);
+        daemon_apply_edits(d, &r->written, &r->loaded, outcome);
+    }
+    hs_store_release_tasks(d->store);
+    return is_valid ? NULL : r->loaded.why;
 }
 
 static void reload_configuration(struct daemon *d, struct hs_status_reload *outcome)
@@ -51,12 +63,11 @@ static void reload_configuration(struct daemon *d, struct hs_status_reload *outc
         return;
     }
     struct reload *r = hs_reserve(sizeof(*r));
-    if (r != NULL && hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded) &&
-        hs_commands_check_renamed(&r->written, &r->loaded))
-        apply(d, r, outcome);
+    const char *fault = r != NULL ? read_and_apply(d, r, outcome) : "out of memory";
+    if (fault == NULL)
+        reload_plugins(d, &r->written, outcome);
     else
-        hs_server_reload_failed(outcome, "The settings stay as they are",
-                                r != NULL ? r->loaded.why : "out of memory");
+        hs_server_reload_failed(outcome, "The settings stay as they are", fault);
     hs_free(r);
 }
 

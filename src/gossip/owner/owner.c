@@ -154,7 +154,7 @@ void hs_owner_destroy(struct hs_owner *o)
         return;
     for (uint32_t r = 0; r < o->ports_n; r++)
         owner_port_fini(&o->ports[r]);
-    hs_free(hs_owner_take_rewritten(o));
+    hs_free(hs_owner_take_rewritten());
     owner_deliveries_fini(&o->log);
     owner_caches_fini(&o->caches);
     owner_views_fini(o);

@@ -270,8 +270,7 @@ struct hs_owner {
     atomic_int order_state;
     _Atomic(struct hs_request *) conf_order; /* or NULL */
     bool has_taken_conf_order;
-    _Atomic(struct hs_conf *) rewritten; /* see hs_owner_take_rewritten() */
-    _Atomic uint32_t leaves_n;           /* times that this node has left its fleet */
+    _Atomic uint32_t leaves_n; /* times that this node has left its fleet */
     atomic_bool stop;
     _Atomic int64_t deadline_ms;  /* of the stop, or 0 */
     atomic_int_least64_t beat_ms; /* ticked_at, for other threads */

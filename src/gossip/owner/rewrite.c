@@ -7,11 +7,19 @@
  */
 #include "owner_int.h"
 
-/* Runs on the store thread. */
+/* Not a field of the owner, because the last rewrite can outlast the owner. */
+static _Atomic(struct hs_conf *) rewritten;
+
+/* Runs on the store thread. To a holder of its tasks, the file and `rewritten` change together. */
 static void rewrite(void *ctx)
 {
     struct hs_request *req = ctx;
     req->number = hs_conf_rewrite(req->conf, req->path, req->why, HS_WHY_MAX);
+    struct hs_conf *written = req->number == 0 ? hs_alloc_raw(sizeof(*written)) : NULL;
+    if (written != NULL) {
+        *written = *req->conf;
+        hs_free(atomic_exchange(&rewritten, written));
+    }
 }
 
 static void begin(struct hs_owner *o)
@@ -37,11 +45,6 @@ void owner_rewrites_take(struct hs_owner *o)
     if (!owner_rewrites_ready(o))
         return;
     struct hs_request *req = o->rewrites;
-    struct hs_conf *written = req->number == 0 ? hs_alloc_raw(sizeof(*written)) : NULL;
-    if (written != NULL) {
-        *written = *req->conf;
-        hs_free(atomic_exchange(&o->rewritten, written));
-    }
     o->rewrites_n++;
     o->rewrites = req->next;
     owner_answer(o, req);
@@ -49,9 +52,9 @@ void owner_rewrites_take(struct hs_owner *o)
         begin(o);
 }
 
-struct hs_conf *hs_owner_take_rewritten(struct hs_owner *o)
+struct hs_conf *hs_owner_take_rewritten(void)
 {
-    return atomic_exchange(&o->rewritten, NULL);
+    return atomic_exchange(&rewritten, NULL);
 }
 
 bool owner_rewrites_ready(const struct hs_owner *o)

@@ -108,6 +108,7 @@ static struct hs_store *open_store(const char *path, bool is_cache, int64_t now_
         return NULL;
     }
     pthread_mutex_init(&s->lock, NULL);
+    pthread_mutex_init(&s->task_lock, NULL);
     s->last_save_ms = hs_clock().mono.ms - STORE_COALESCE_MS;
     return s;
 }
@@ -134,6 +135,7 @@ void hs_store_close(struct hs_store *s)
     hs_topo_destroy(s->slot.t);
     hs_wake_fini(&s->wake);
     pthread_mutex_destroy(&s->lock);
+    pthread_mutex_destroy(&s->task_lock);
     store_file_close(&s->file);
     hs_free(s->kept.v);
     hs_free(s);

@@ -193,6 +193,8 @@ struct hs_store {
     struct hs_wake *owner; /* whom to tell */
     atomic_bool stop;
     _Atomic uint64_t saved, failures, asked;
+    pthread_mutex_t task_lock; /* see hs_store_hold_tasks() */
+
     /* The slot. The lock is held for a few assignments, never across I/O. */
     pthread_mutex_t lock;
     struct store_job slot;

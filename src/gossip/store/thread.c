@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 enum {
     RETRY_MS = 1000,  /* after a failed save */
@@ -78,6 +79,19 @@ void hs_store_ask(struct hs_store *s, void (*run)(void *ctx), void *ctx)
 uint64_t hs_store_asked(const struct hs_store *s)
 {
     return atomic_load_explicit(&s->asked, memory_order_acquire);
+}
+
+bool hs_store_hold_tasks(struct hs_store *s, int seconds)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec += seconds;
+    return pthread_mutex_timedlock(&s->task_lock, &until) == 0;
+}
+
+void hs_store_release_tasks(struct hs_store *s)
+{
+    pthread_mutex_unlock(&s->task_lock);
 }
 
 uint64_t hs_store_saved(const struct hs_store *s)
@@ -153,7 +167,9 @@ static void do_asked(struct hs_store *s)
     pthread_mutex_unlock(&s->lock);
     if (run == NULL)
         return;
+    pthread_mutex_lock(&s->task_lock);
     run(ctx);
+    pthread_mutex_unlock(&s->task_lock);
     atomic_fetch_add_explicit(&s->asked, 1, memory_order_release);
     hs_wake_post(s->owner);
 }
