@@ -85,6 +85,13 @@ class Exclusion(DiscoveryCase):
     def test_a_seed_with_another_key_does_not_reject_a_member_before_its_peer_answers(self):
         self.restart_beside_a_stale_seed(self.key(), self.key())
 
+    def test_a_stale_seed_does_not_reject_a_crashed_member_before_its_peer_answers(self):
+        self.restart_beside_a_stale_seed(self.key(), self.key(), signal.SIGKILL)
+
+    def test_a_stale_seed_does_not_reject_a_stopped_member_before_another_seed_answers(self):
+        seeds = "--join", *(f"{host(i)}:{PORT}" for i in (1, 3))
+        self.restart_beside_a_stale_seed(seeds, ("--fleet", "other"), signal.SIGTERM)
+
     def test_a_stranger_at_a_former_members_address_does_not_reject_the_last_member(self):
         key = self.key()
         first, second = self.member(1, *key), self.member(2, *key)
@@ -118,13 +125,15 @@ class Exclusion(DiscoveryCase):
             stranger.stop(signal.SIGUSR2)
             stranger.start()
 
-    def restart_beside_a_stale_seed(self, ours, theirs):
+    def restart_beside_a_stale_seed(self, ours, theirs, stop=signal.SIGUSR2):
         seed, first, second = (self.member(i, "--cluster-node-timeout", "20s", *ours)
                                for i in (1, 2, 3))
         self.settle([seed, first, second])
         seed.stop()
         self.member(1, *theirs)
-        first.stop(signal.SIGUSR2)
+        if stop == signal.SIGKILL:  # contacts are saved at most every 20 s
+            self.wait(lambda: my_id(second) in first.conf(), 60)
+        first.stop(stop)
         second.pause()
         first.start()
         for _ in lib.during(5):

@@ -78,6 +78,28 @@ void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejectio
     }
 }
 
+static bool is_at_seed(const struct join *j, const struct attempt *a)
+{
+    for (const struct hs_seed *s = j->seeds; s < j->seeds + j->seeds_n; s++)
+        if (s->cport == a->target.cport && strcmp(s->ip, a->target.ip) == 0)
+            return true;
+    return false;
+}
+
+/* Whether a former member may still admit this new process. A round does not wait for the attempts
+ * at contacts, and it skips a seed that is being tried as a contact. */
+static bool awaits_contact(const struct hs_core *c)
+{
+    const struct join *j = &c->fleet.join;
+
+    if (c->fleet.joined_at != 0 || c->now.mono.ms - c->state.started_at >= c->conf.node_timeout_ms)
+        return false;
+    for (const struct attempt *a = j->attempts; a < j->attempts + ATTEMPTS_MAX; a++)
+        if (a->node != SELF && (is_at_seed(j, a) || is_at_awaited_address(c, a->node)))
+            return true;
+    return false;
+}
+
 /* A stale seed may belong to another fleet, so it takes most seeds to reject an admitted member. */
 static bool are_enough(const struct fleet *f)
 {
@@ -89,8 +111,8 @@ static bool are_enough(const struct fleet *f)
 void fleet_judge_round(struct hs_core *c)
 {
     struct join *j = &c->fleet.join;
-    bool is_turned_away =
-        j->rejection != REJECTION_NONE && are_enough(&c->fleet) && c->own.life == HS_LIFE_JOINING;
+    bool is_turned_away = j->rejection != REJECTION_NONE && are_enough(&c->fleet) &&
+                          !awaits_contact(c) && c->own.life == HS_LIFE_JOINING;
 
     if (is_turned_away && (j->rejection == REJECTION_CERTAIN || j->was_turned_away))
         reject(c);
