@@ -31,6 +31,12 @@ static void add_join_error(struct assessment *a, const char *error)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Upgrade that node to 1.10.0 first",
                          "this node cannot join, and refuses the release at %s, port %u", old->ip,
                          old->port);
+    else if (a->topo->was_admitted && a->topo->exclusion == HS_EXCLUDED_REJECTED)
+        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
+                         "Check 'join', and the seeds' keys and fleet name",
+                         "this member has lost contact with all other members, and fails PUBLISH "
+                         "because its seeds have rejected it: %s",
+                         error);
     else if (a->topo->was_admitted)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
                          "Check the network of this host. The node rejoins by itself",

@@ -152,6 +152,22 @@ START_TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_joi
 }
 END_TEST
 
+START_TEST(a_rejection_is_named_although_the_last_error_is_another)
+{
+    static struct hs_health_report report;
+    struct hs_health_node nodes[2];
+    struct hs_topo *t = fleet_with((struct losses){.ok_n = 2});
+
+    t->life = HS_LIFE_JOINING;
+    t->was_admitted = true;
+    t->exclusion = HS_EXCLUDED_REJECTED;
+    hs_health_assess(&(struct hs_health_facts){.topo = t, .join_error = "refused"}, nodes, &report);
+    ck_assert_int_eq(report.problems[0].code, HS_HEALTH_NOT_JOINED);
+    ck_assert_ptr_nonnull(strstr(report.problems[0].evidence, "seeds have rejected it"));
+    hs_topo_destroy(t);
+}
+END_TEST
+
 static const struct {
     uint32_t ok_n, failed_n; /* in the zone c; ten members of the zone a are up */
     const char *summary;
@@ -216,6 +232,7 @@ int main(void)
     tcase_add_loop_test(t, the_restart_of_its_only_peer_is_no_outage_of_a_member, 0, 3);
     tcase_add_loop_test(t, a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join,
                         0, 2);
+    tcase_add_test(t, a_rejection_is_named_although_the_last_error_is_another);
     tcase_add_loop_test(t, the_summary_names_a_zone_that_has_lost_most_members, 0,
                         sizeof(zones) / sizeof(zones[0]));
     tcase_add_test(t, the_summary_names_a_drained_member_which_is_no_problem);
