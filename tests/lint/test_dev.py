@@ -183,7 +183,7 @@ class Dev(unittest.TestCase):
         self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
                          [*self.listed("run"), "total"])
         self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")
-        for job in "asan", "tsan":
+        for job in "asan", "tsan", "kernel":
             self.assertEqual((self.root / f"build/logs/prebuild-{job}.log").read_text(),
                              f"ran deps dev\nran prebuild {job}\n")
 

@@ -195,7 +195,12 @@ verb_tsan() {
 }
 
 # prebuild asan|tsan: compiles what that job runs with --quick.
+# prebuild kernel: installs QEMU, and unpacks the kernel of CI's guest.
 verb_prebuild() {
+    if [ "$1" = kernel ]; then
+        on_kernel linux-6.1 /bin/true
+        return
+    fi
     local -A sanitizers=([asan]='address,undefined' [tsan]=thread)
     configure_sanitized "build-$1" "${sanitizers[$1]}"
     compile "build-$1" "tests-$1"
