@@ -14,7 +14,7 @@ spec:
       initContainers:
         - name: hearsay-agent
           restartPolicy: Always # a sidecar, which stops after the server
-          image: hearsay:1.10.0
+          image: hearsay:2.0.0
           args:
             - --include
             - /etc/hearsay-auth/auth.conf

@@ -11,7 +11,7 @@ spec:
   containers:
     # Replace this container with your application. A lone hearsayd serves as the HTTP server here.
     - name: web
-      image: "hearsay:1.10.0"
+      image: "hearsay:2.0.0"
       args: [--dir, /state, --bind, 127.0.0.1, --metrics-bind, $(POD_IP), --metrics-port, "8080"]
       env: [{name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
       volumeMounts: [{name: state, mountPath: /state}]
@@ -19,7 +19,7 @@ spec:
       # Keeps serving until the clients have seen the deregistration.
       lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
     - name: register
-      image: "hearsay:1.10.0"
+      image: "hearsay:2.0.0"
       resources: {requests: {cpu: 5m, memory: 8Mi}}
       env:
         - {name: SERVICE, value: web}

@@ -227,7 +227,7 @@ spec:
       initContainers:
         # Defines the users by the hashes of their passwords.
         - name: users
-          image: "hearsay:1.10.0"
+          image: "hearsay:2.0.0"
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
@@ -254,7 +254,7 @@ spec:
             - {name: auth, mountPath: /etc/hearsay-auth}
       containers:
         - name: hearsayd
-          image: "hearsay:1.10.0"
+          image: "hearsay:2.0.0"
           imagePullPolicy: IfNotPresent
           # A restarted pod has a new address and the same name. The node announces both.
           args:
@@ -336,7 +336,7 @@ spec:
         # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
         # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
-          image: "hearsay:1.10.0"
+          image: "hearsay:2.0.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/share/hearsay/meet-peers]
           args: ["hearsay-nodes", "16379"]
