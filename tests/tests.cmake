@@ -113,7 +113,8 @@ foreach(name net_clients net_links net_secure)
 endforeach()
 
 # tests/SUITE/test_WHAT.py is the test SUITE_WHAT. tests/lib finds the programs through HS_BUILD.
-set(preloads clock_jump clock_skip counts_expiry exec_probe large_host old_kernel save_fault slow_log)
+set(preloads clock_jump clock_skip counts_expiry exec_probe large_host old_kernel save_fault slow_log
+             slow_sync)
 foreach(name ${preloads})
   add_library(${name} MODULE tests/daemon/${name}.c)
 endforeach()

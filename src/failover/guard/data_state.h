@@ -2,7 +2,7 @@
 #ifndef HEARSAY_GUARD_DATA_STATE_H
 #define HEARSAY_GUARD_DATA_STATE_H
 
-#include "hearsay/base.h"
+#include "hearsay/guard.h"
 
 /* A key count at a position in a replication stream. */
 struct count {
@@ -36,6 +36,26 @@ struct save_watch {
     struct snapshot_bounds holds;        /* the last save */
     int64_t ended_s, writes;             /* in the previous report */
     int64_t idle_offset, idle_removed_n; /* in the last report without a running save */
+};
+
+/* The AOF of one process, as of its last report. */
+struct aof_watch {
+    uint64_t history; /* of the stream that the offsets refer to; 0: there is no report */
+    bool has_aof, syncs_always;
+    struct hs_guard_aof file;
+    int64_t offset, reported_at;
+    int64_t written_offset;            /* the file has every write up to here */
+    int64_t sampled_bytes, sampled_at; /* the file's size, sampled every GUARD_LAG_MS */
+    int64_t settled_bytes;             /* the previous sample */
+};
+
+/* What decides between a master that has restarted from its AOF and one of its replicas. */
+struct aof_restart {
+    const struct aof_watch *old;
+    bool has_exited; /* the old process was seen to exit, so its host has kept unsynced data */
+    struct hs_guard_aof loaded;
+    bool has_removed_keys; /* the new process has expired or evicted keys */
+    int64_t replica_offset;
 };
 
 #endif

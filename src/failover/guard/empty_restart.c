@@ -1,10 +1,10 @@
 /* empty_restart.c - a master that restarted without its data.
  *
  * A supervisor often restarts a crashed master before any failover. If the master comes back empty
- * or with an old snapshot, its replicas discard their data and copy from it, by default five
- * seconds later. Until then a promotion saves the data.
+ * or with an old snapshot or an incomplete AOF (aof.c), its replicas discard their data and copy
+ * from it, by default five seconds later. Until then a promotion saves the data.
  *
- * A changed run ID proves the crash. Any doubt favours the master: it must not have taken a write
+ * A changed run ID proves the crash. The master must not have taken a client's write
  * since it started, and the replica must have followed the old process to its end. A master that
  * has been restored from a backup (last_save.c) keeps its role.
  *
@@ -20,7 +20,7 @@
  * keys then counts as an old snapshot, unless it must also have fewer keys than the last save.
  *
  * Expiry advances the master's offset, so guards take the snapshot's position from
- * second_repl_offset. guard_io/info.c tells expired keys from a client's writes.
+ * second_repl_offset. guard_io/info.c tells a server's own changes from a client's writes.
  */
 #include "guard_int.h"
 
@@ -68,23 +68,42 @@ static bool cannot_await_load(const struct node *master)
            master->master.last_writes > 0 && guard_loaded_keys_max(m) < master->master.last_keys;
 }
 
-/* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
- * replica has is left alone, because it may be a backup that an operator is restoring. That
- * exception must not turn a wait into a loss, so it does not apply to an awaited master. */
-static bool has_more_data(const struct node *master, const struct hs_guard_info *r)
+/* A snapshot with more keys than the replica has lacks confirmed deletions, or is a backup. A crash
+ * leaves only a snapshot that the old process has saved, loaded or received. Without a sync delay a
+ * rescue can lose its race, so only a master that was awaited for a doubt is then worth the try. */
+static bool may_lack_deletions(const struct node *master, const struct hs_guard_info *r)
 {
     const struct hs_guard_info *m = &master->report.info;
     const struct master_role *old = &master->master;
+    bool is_own = m->former_offset > 0 && (m->former_history == old->last_history ||
+                                           m->former_history == old->last_former_history);
+    return (is_own && !m->health.syncs_at_once) ||
+           (old->awaited_at >= old->exited_at && r->keys > old->last_keys / 2);
+}
+
+/* An AOF with less than half of the old process's keys is outdated, whatever appendfsync says. */
+static bool has_loaded_its_log(const struct node *master)
+{
+    const struct hs_guard_info *m = &master->report.info;
+    int64_t loaded = hs_max(m->keys, m->changes);
+    return m->health.has_aof && loaded > 0 && loaded >= master->master.last_keys / 2;
+}
+
+/* Redis 7 and Valkey restore the offset from a snapshot. */
+static bool has_more_data(const struct node *master, const struct node *replica)
+{
+    const struct hs_guard_info *m = &master->report.info, *r = &replica->report.info;
     if (cannot_await_load(master))
         return r->keys > guard_loaded_keys_max(m);
     if (m->keys == 0 && m->changes == 0)
         return r->keys > 0;
     if (!has_other_history(m, r))
         return false;
+    if (has_loaded_its_log(master) && !is_predecessor(replica))
+        return guard_is_ahead_of_aof(master, r);
     if (m->offset > 0)
         return r->offset > guard_loaded_offset(master) &&
-               (r->keys >= m->keys ||
-                (old->awaited_at >= old->exited_at && r->keys > old->last_keys / 2));
+               (r->keys >= m->keys || may_lack_deletions(master, r));
     if (m->health.hides_snapshot_age) /* it does not count keys that expired on load */
         return r->keys - r->expiring > m->keys - m->expiring;
     return r->keys > hs_max(m->keys, m->changes); /* `changes` includes keys that expired on load */
@@ -122,15 +141,6 @@ static bool has_fallen_back(const struct node *master)
                          : hs_max(m->keys, m->changes) < master->master.last_keys / 2;
 }
 
-/* An AOF has every write of a crashed process. A replica with more keys has then missed deletions,
- * unless the master's own reports show that the file is outdated. */
-static bool has_loaded_its_log(const struct node *master)
-{
-    const struct hs_guard_info *m = &master->report.info;
-    int64_t loaded = hs_max(m->keys, m->changes);
-    return m->health.has_aof && loaded > 0 && loaded >= master->master.last_keys / 2;
-}
-
 /* Whether a later copy of the same stream has no more data than the master. */
 static bool is_outdated(const struct hs_guard *g, const struct node *master,
                         const struct node *copy)
@@ -141,7 +151,7 @@ static bool is_outdated(const struct hs_guard *g, const struct node *master,
         const struct hs_guard_info *i = &other->report.info;
         if (other->report.data_at >= master->suspect.began_at && !other->replica.was_syncing &&
             i->history == history && i->offset > guard_copy_offset(master, copy) &&
-            !has_more_data(master, i))
+            !has_more_data(master, other))
             return true;
     }
     return false;
@@ -151,7 +161,7 @@ bool guard_has_lost_data(const struct node *master, const struct node *replica)
 {
     const struct report *r = &replica->report;
     if (r->data_at < master->suspect.began_at || r->info.is_syncing ||
-        !has_more_data(master, &r->info))
+        !has_more_data(master, replica))
         return false;
     if (is_predecessor(replica))
         return has_fallen_back(master);
@@ -180,10 +190,10 @@ static enum comparison compare(const struct hs_guard *g, const struct node *mast
             is_missing = true;
             continue;
         }
-        if (!is_predecessor(r) && (has_loaded_its_log(master) || is_outdated(g, master, r)))
+        if (!is_predecessor(r) && is_outdated(g, master, r))
             continue;
         is_lost |= guard_has_lost_data(master, r);
-        has_more |= has_more_data(master, &r->report.info);
+        has_more |= has_more_data(master, r);
     }
     if (is_lost && (!is_missing || g->now - round_at >= GUARD_REPLY_MS))
         return DATA_LOST;
@@ -224,7 +234,7 @@ void guard_investigate_restart(struct hs_guard *g, hs_ix ix)
     enum comparison data = compare(g, n);
     if (m->is_replica) { /* another guard was faster */
         accept_restart(g, ix, HS_GUARD_FREE);
-    } else if (m->writes > 0 && !m->is_loading && g->now - s->deferred_at > GUARD_SLOW_REPLY_MS) {
+    } else if (m->health.has_written && g->now - s->deferred_at > GUARD_SLOW_REPLY_MS) {
         /* A rescue that has waited gets time for its order. No replica can confirm such a write. */
         accept_restart(g, ix, HS_GUARD_IS_ALIVE);
     } else if (data == DATA_INTACT) {

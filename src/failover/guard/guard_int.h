@@ -150,6 +150,13 @@ int64_t guard_loaded_keys_max(const struct hs_guard_info *m);
 /* Whether the restarted master has loaded a snapshot that is older than its last known save. */
 bool guard_is_restored(const struct node *master);
 
+/* ---- aof.c ---- */
+/* Call for each report that has key counts. */
+void guard_watch_aof(const struct hs_guard *g, struct node *n);
+bool guard_aof_may_lack_writes(const struct aof_restart *a);
+/* The same rule, for a restarted master and the report of a replica. */
+bool guard_is_ahead_of_aof(const struct node *master, const struct hs_guard_info *replica);
+
 /* ---- empty_restart.c ---- */
 /* The position of the snapshot that a restarted master has loaded; 0 if it has none. */
 int64_t guard_loaded_offset(const struct node *master);

@@ -10,11 +10,9 @@
  */
 #include "guard_int.h"
 
-/* What a stream can carry without changing any data. */
-enum {
-    PING_BYTES = 14,   /* at most once per second */
-    IDLE_BYTES = 1024, /* mostly requests for acknowledgements, which WAIT causes */
-};
+/* What a stream can carry without changing any data, besides at most one PING per second. These
+ * are mostly requests for acknowledgements, which WAIT causes. */
+enum { IDLE_BYTES = 1024 };
 
 enum { SAVED_KEY_BYTES_MIN = 5 }; /* in a snapshot: the type, two lengths and a short name */
 
@@ -30,7 +28,8 @@ static void take_save(struct save_watch *w, const struct hs_guard_info *i)
     const struct hs_guard_saves *s = &i->health.saves;
     w->holds.offset = w->idle_offset;
     if (i->writes == 0 && s->removed_n == w->idle_removed_n)
-        w->holds.offset = hs_max(w->holds.offset, i->offset - IDLE_BYTES - PING_BYTES * s->age_s);
+        w->holds.offset =
+            hs_max(w->holds.offset, i->offset - IDLE_BYTES - GUARD_PING_BYTES * s->age_s);
     w->holds.keys = permanent_keys(i) - hs_min(hs_max(0, i->writes), i->keys);
 }
 
@@ -79,7 +78,7 @@ int64_t guard_loaded_keys_max(const struct hs_guard_info *m)
     return hs_guard_sum(m->keys, m->unloaded_bytes / SAVED_KEY_BYTES_MIN);
 }
 
-/* A master without keys has lost its file, and an AOF has no fixed age. Keys decide only where an
+/* A master without keys has lost its file, and aof.c judges an AOF. Keys decide only where an
  * offset is missing, as on Redis 6.2. */
 bool guard_is_restored(const struct node *master)
 {

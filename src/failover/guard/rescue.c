@@ -64,7 +64,7 @@ static bool can_wait(const struct hs_guard *g, const struct node *master)
     int64_t ms = hs_min(delay_s * 1000 - SYNC_LEAD_MS, PATIENCE_MS);
     if (delay_s == 0 || (m->downs > 0 && ms > WRITABLE_MS))
         ms = WRITABLE_MS;
-    return !m->info.health.syncs_at_once && m->info.writes == 0 &&
+    return !m->info.health.syncs_at_once && !m->info.health.has_written &&
            g->now - master->suspect.proven_at < ms;
 }
 

@@ -163,6 +163,9 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     struct report *r = &n->report;
     struct hs_guard_info old = r->info;
     bool is_new_process = old.run != 0 && info->run != 0 && info->run != old.run;
+    /* After a restart that is not judged yet, the replicas still have the earlier stream. */
+    if (is_new_process && !n->master.is_restart_pending)
+        n->master.last_aof = n->master.aof;
     if (is_new_process) {
         n->master.is_restart_pending = true;
         n->master.exited_at = hs_max(r->info_at, n->master.closed_at);
@@ -172,6 +175,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.relied_on_rescue = !old.health.has_aof && !old.health.syncs_at_once;
         n->master.last_due_offset = n->master.due_offset;
         n->master.last_history = old.history;
+        n->master.last_former_history = old.former_history;
         n->master.last_save = n->master.saves.holds;
         n->master.saves = (struct save_watch){.state = SAVES_STARTING};
         n->master.started_at = n->returned_at = g->now;
@@ -213,6 +217,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     if (has_data) {
         guard_record_count(g, n);
         guard_watch_saves(n);
+        guard_watch_aof(g, n);
     }
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
         n->suspect.fenced_offset = info->offset;

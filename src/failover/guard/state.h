@@ -27,6 +27,7 @@ enum {
     GUARD_VOTER_START_MS = 2300, /* a restarted master waits 2 s and a timer tick before it votes */
     GUARD_ATTEMPTS = 2,          /* consecutive failures per port that count as evidence */
     GUARD_KEY_BYTES_MIN = 7,     /* of the replication stream, to create or delete one key */
+    GUARD_PING_BYTES = 14,       /* which a master adds to that stream, by default every 10 s */
     GUARD_FLUSH_BYTES_MIN = 17,  /* FLUSHDB, which deletes any number of keys */
     GUARD_ACTS_MAX = 1024,       /* failovers remembered; also caps guard-max-failovers */
     GUARD_FAILOVER_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions that one failover step can emit */
@@ -134,6 +135,7 @@ struct master_role {
     bool relied_on_rescue;          /* it had no AOF, and its full syncs left time for a rescue */
     int64_t last_due_offset;        /* which its replicas had to have reached */
     uint64_t last_history;          /* its replication ID */
+    uint64_t last_former_history;   /* the ID of the stream that it had loaded or followed */
     int64_t shed_at;                /* when the view last showed it with fewer slots */
     int64_t awaited_at;             /* when a doubt last delayed its failover */
     int64_t promoted_at;            /* NEVER if this guard did not see it */
@@ -149,6 +151,7 @@ struct master_role {
     bool is_stranded;        /* an event has named its survivor */
     struct save_watch saves;
     struct snapshot_bounds last_save; /* of the old process */
+    struct aof_watch aof, last_aof;   /* of this process, and of the old one */
 };
 
 /* The last report of the agent on a server's host. */

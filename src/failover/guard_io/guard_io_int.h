@@ -72,7 +72,7 @@ struct lane {
     uint32_t values[SETTINGS_MAX];            /* hashes of its settings; under the lock */
     uint32_t min_replicas, max_lag_s;
     enum hs_guard_disk disk;
-    bool never_saves, ignores_rdb_error;
+    bool never_saves, ignores_rdb_error, syncs_each_write, suspends_syncs;
     bool is_read_only;      /* replica-read-only */
     uint64_t listed_in;     /* the last listing that had this node */
     bool is_mistaken;       /* another node answered at its address */

@@ -209,17 +209,24 @@ static int64_t expiries(struct reading *t)
     return hs_guard_sum(field(t, "expired_keys", COUNTER), fields_n);
 }
 
-/* Valkey 9.2 counts expired data as changes, and older servers do not. On every version, changes
- * that expiry can explain come from a client only if the process has run a write command. */
-static int64_t client_writes(struct reading *t, struct hs_guard_info *i)
+/* A server also counts changes of its own: an AOF's replay, the deletion of a slot that has moved,
+ * and on Valkey 9.2 expired data. None of them shows as a command. A client has therefore written
+ * only if a write command has run and the count has changed, which a DEL of no key does not do.
+ * The unsaved changes omit only expiries, because CONFIG RESETSTAT can hide the commands. */
+static void take_changes(struct reading *t, struct hs_guard_info *i)
 {
+    struct hs_guard_health *h = &i->health;
     int64_t changes_n = field(t, "rdb_changes_since_last_save", SIGNED);
     int64_t expired_n = expiries(t);
-    if (i->is_loading)
-        return changes_n;
-    if (!i->health.has_written)
-        i->health.has_written = changes_n > expired_n || has_run_a_write(t);
-    return i->health.has_written || !hs_text_contains(t->text, "# Commandstats") ? changes_n : 0;
+    i->writes = changes_n;
+    if (i->is_loading || h->has_written || !hs_text_contains(t->text, "# Commandstats"))
+        return;
+    bool has_run = has_run_a_write(t);
+    h->has_written = has_run && changes_n > 0 && changes_n != h->own_changes_n;
+    h->own_changes_n = has_run && changes_n > 0 ? h->own_changes_n : changes_n;
+    h->has_changed |= has_run || changes_n > expired_n;
+    if (!h->has_changed)
+        i->writes = 0;
 }
 
 static struct hs_guard_saves saves(struct reading *t, const struct hs_guard_info *i)
@@ -246,12 +253,18 @@ static void take_persistence(struct reading *t, struct hs_guard_info *i)
     int64_t file_bytes = field(t, "loading_total_bytes", COUNTER);
     int64_t read_bytes = field(t, "loading_loaded_bytes", COUNTER);
     i->unloaded_bytes = file_bytes > 0 && read_bytes <= file_bytes ? file_bytes - read_bytes : -1;
-    i->writes = client_writes(t, i);
+    take_changes(t, i);
     int64_t loaded_n = hs_guard_sum(field(t, "rdb_last_load_keys_loaded", COUNTER),
                                     field(t, "rdb_last_load_keys_expired", COUNTER));
     i->changes = hs_guard_sum(hs_guard_sum(i->writes, i->is_loading), loaded_n);
     x->has_rdb_error = hs_info_differs(t->text, "rdb_last_bgsave_status", "ok");
     i->health.saves = saves(t, i);
+    i->health.aof = (struct hs_guard_aof){
+        .bytes = field(t, "aof_current_size", SIZE),
+        .base_bytes = field(t, "aof_base_size", SIZE),
+        .buffered_bytes = field(t, "aof_buffer_length", SIZE),
+        .is_rewriting = field(t, "aof_rewrite_in_progress", COUNTER) != 0,
+    };
     bool appends = field(t, "aof_enabled", COUNTER) != 0;
     x->has_aof_error = appends && hs_info_differs(t->text, "aof_last_write_status", "ok");
     x->has_rewrite_error = appends && hs_info_differs(t->text, "aof_last_bgrewrite_status", "ok");
@@ -284,7 +297,9 @@ static void take_health(struct reading *t, const struct hs_server_info *server,
     i->up_s = field_or(t, "uptime_in_seconds", SECONDS, -1);
     i->health = health(t, server);
     i->health.had_evicted = old.had_evicted || old.evicted_n > 0;
+    i->health.has_changed = old.has_changed;
     i->health.has_written = old.has_written;
+    i->health.own_changes_n = old.own_changes_n;
     i->health.rejections = old.rejections;
     take_rejections(t, server, i);
     t->extra->clock_ms = field(t, "server_time_usec", SIGNED) / 1000;

@@ -89,6 +89,10 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         l->max_lag_s = number(value);
     } else if (hs_reply_equals(name, "appendonly")) {
         s->has_aof = yes;
+    } else if (hs_reply_equals(name, "appendfsync")) {
+        l->syncs_each_write = hs_reply_equals(value, "always");
+    } else if (hs_reply_equals(name, "no-appendfsync-on-rewrite")) {
+        l->suspends_syncs = yes;
     } else if (hs_reply_equals(name, "crash-memcheck-enabled")) {
         s->has_memcheck = yes;
     } else if (hs_reply_equals(name, "save")) {
@@ -144,6 +148,7 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
         return;
     l->status.settings.min_replicas = l->max_lag_s > 0 ? l->min_replicas : 0;
     l->status.settings.only_master_deletes = l->is_read_only && !l->status.flushes_before_load;
+    l->status.settings.syncs_always = l->syncs_each_write && !l->suspends_syncs;
     l->status.settings.digest = c->digest;
     l->status.settings.login = c->login;
     l->status.has_settings = true;

@@ -203,6 +203,7 @@ struct hs_guard_settings {
     bool only_master_deletes; /* read-only replica that does not flush before a full sync */
     bool replica_evicts;      /* replica-ignore-maxmemory no */
     bool stores_syncs;        /* repl-diskless-load disabled: a full sync replaces the snapshot */
+    bool syncs_always;        /* appendfsync always, and also during a rewrite */
     bool knows_validity;
     uint32_t validity_factor;    /* cluster-replica-validity-factor; 0 disables the check */
     uint32_t ping_period_s;      /* repl-ping-replica-period */
@@ -240,6 +241,13 @@ struct hs_guard_saves {
     int64_t removed_n; /* expiries and evictions, which enter the stream but are no changes */
 };
 
+/* A server's AOF. All zeros if it has none. */
+struct hs_guard_aof {
+    int64_t bytes, base_bytes; /* its size, and the part of it that the last rewrite made */
+    int64_t buffered_bytes;    /* of writes that have not reached the file */
+    bool is_rewriting;
+};
+
 /* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
@@ -249,6 +257,7 @@ struct hs_guard_health {
     bool has_aof, evicts;
     enum hs_guard_disk disk;
     struct hs_guard_saves saves;
+    struct hs_guard_aof aof;
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* bytes that count toward maxmemory; that limit, or 0 */
     int64_t host_memory;        /* total_system_memory; 0: not reported */
@@ -260,8 +269,10 @@ struct hs_guard_health {
     struct hs_guard_rejections rejections;
     int64_t full_syncs_n, partial_syncs_n; /* granted to replicas */
     int64_t functions_n, arch_bits;
-    bool has_written; /* a client of this process has changed data */
-    bool has_expiry;  /* some key or hash field has a time to live */
+    bool has_changed;      /* this process has made changes that expiry does not explain */
+    bool has_written;      /* a client of this process has changed data */
+    int64_t own_changes_n; /* unsaved changes in the last report before any write command */
+    bool has_expiry;       /* some key or hash field has a time to live */
     /* Bounds of the server's clock minus the guard's monotonic clock. Both 0: not reported. */
     int64_t clock_min_ms, clock_max_ms;
     uint64_t modules;        /* hash of the names and versions of the loaded modules */

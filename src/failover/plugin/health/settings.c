@@ -92,7 +92,8 @@ static bool has_settings(const struct server *s)
 /* A server that may restart without its last writes overwrites its replicas at once. */
 static bool has_no_sync_delay(const struct server *s)
 {
-    return has_settings(s) && !s->is->has_aof && hs_guard_io_syncs_at_once(s->is);
+    return has_settings(s) && !(s->is->has_aof && s->is->settings.syncs_always) &&
+           hs_guard_io_syncs_at_once(s->is);
 }
 
 static bool syncs_at_once(const struct server *s)
@@ -236,10 +237,11 @@ static const struct finding {
      "Guards cannot compare the settings and users of a replica with its master's. Grant "
      "+config|get and +acl|list, or keep them equal and check crash-memcheck-enabled, "
      "repl-diskless-sync and cluster-node-timeout yourself"},
-    {HS_HEALTH_SERVER_SETTING, syncs_at_once, "a full sync starts at once and appendonly is off",
+    {HS_HEALTH_SERVER_SETTING, syncs_at_once,
+     "a full sync starts at once and a restart can lose writes",
      "A master that restarts without its data can overwrite its replicas before the guards act. "
      "Set repl-diskless-sync yes, repl-diskless-sync-delay 5 and repl-diskless-sync-max-replicas "
-     "0, or appendonly yes"},
+     "0, or appendonly yes with appendfsync always"},
     {HS_HEALTH_SERVER_SETTING, will_sync_at_once,
      "a replica would start full syncs without delay after a failover",
      "Give replicas the same repl-diskless-sync and repl-diskless-sync-delay as masters need"},

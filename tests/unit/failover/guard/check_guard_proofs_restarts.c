@@ -38,6 +38,7 @@ START_TEST(more_keys_on_a_lagging_replica_are_no_loss)
 {
     start_with_grace(2 - _i, 4000);
     w.servers[0].health.has_aof = w.servers[3].health.has_aof = _i == 1;
+    w.servers[0].settings.syncs_always = true;
     world_run(&w, 3000);
     w.servers[0].keys = w.servers[6].keys = w.servers[3].keys - 20;
     w.servers[6].offset += 500;
@@ -58,6 +59,44 @@ START_TEST(a_master_whose_aof_lacks_most_keys_is_replaced)
     w.servers[0].snapshot_keys = _i ? 499 : 0;
     world_restart(&w, 0, 300, false);
     expect(HS_GUARD_FREE);
+}
+END_TEST
+
+/* The file lacks no key. The replica may be 2.5 s behind, and the master may crash twice. */
+START_TEST(an_aof_gives_way_unless_it_is_synced_always_or_the_replica_lags)
+{
+    bool syncs_always = _i & 1, lags = _i & 2, crashes_twice = _i & 4;
+    start_with_grace(1, 4000);
+    w.servers[0].health.has_aof = w.servers[3].health.has_aof = true;
+    w.servers[0].settings.syncs_always = syncs_always;
+    w.servers[0].snapshot_keys = w.servers[0].keys;
+    world_run(&w, 3500);
+    w.servers[3].offset -= lags ? 2500 : 0;
+    w.servers[3].paused = w.now + 1000;
+    world_restart(&w, 0, 300, false);
+    world_run(&w, 600);
+    if (crashes_twice)
+        world_restart(&w, 0, 100, false);
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.replaced, !syncs_always && !lags);
+    ck_assert_str_eq(w.broken, "");
+    world_fini(&w);
+}
+END_TEST
+
+/* The snapshot has more keys than the replica. It is the old process's own, or a foreign backup. */
+START_TEST(a_rescue_keeps_the_deletions_since_the_masters_own_snapshot)
+{
+    struct server *master = &w.servers[0];
+    start_with_grace(1, 4000);
+    master->offset = w.servers[3].offset = 100;
+    master->snapshot_keys = 3 * master->keys;
+    world_restart(&w, 0, 300, false);
+    master->former_run = _i ? master->run : UINT64_MAX;
+    master->former_offset = master->offset;
+    world_run(&w, 3000);
+    ck_assert_int_eq(w.replaced, _i);
+    world_fini(&w);
 }
 END_TEST
 
@@ -232,6 +271,8 @@ int main(void)
     tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_with_a_fit_replica, 0, 2);
     tcase_add_loop_test(t, more_keys_on_a_lagging_replica_are_no_loss, 0, 2);
     tcase_add_loop_test(t, a_master_whose_aof_lacks_most_keys_is_replaced, 0, 2);
+    tcase_add_loop_test(t, an_aof_gives_way_unless_it_is_synced_always_or_the_replica_lags, 0, 8);
+    tcase_add_loop_test(t, a_rescue_keeps_the_deletions_since_the_masters_own_snapshot, 0, 2);
     tcase_add_loop_test(t, of_two_survivors_the_later_copy_is_named, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);

@@ -167,6 +167,7 @@ void world_arrives(struct world *w, struct occurrence *o)
     } else if (o->action == HS_GUARD_ACT_INFO || o->action == HS_GUARD_ACT_DATA) {
         back.event.type = s->denies ? HS_GUARD_EV_DENIED : HS_GUARD_EV_INFO;
         back.info = info_of(w, s, o);
+        back.info.health.has_written = s->writes > 0;
         if (s->reloaded != 0 && back.info.is_replica && !back.info.link_up)
             report_reload(s, &back.info);
     }

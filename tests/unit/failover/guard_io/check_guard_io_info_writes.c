@@ -3,6 +3,7 @@
 #include "guard_io_int.h"
 #include "hs_test.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static bool is_set(struct hs_arg command)
@@ -59,6 +60,42 @@ START_TEST(a_write_is_remembered_until_the_server_restarts)
 }
 END_TEST
 
+static void report(struct hs_guard_info *i, int changes_n, int expired_n, const char *set)
+{
+    char text[256];
+    snprintf(text, sizeof(text),
+             "# Server\r\nrun_id:a\r\n# Persistence\r\nrdb_changes_since_last_save:%d\r\n"
+             "expired_keys:%d\r\n# Commandstats\r\n%s",
+             changes_n, expired_n, set);
+    parse(text, i);
+}
+
+/* The start's own changes are an AOF's replay, or the deletion of a slot that has moved. */
+START_TEST(only_a_write_command_that_changes_data_is_a_clients_write)
+{
+    enum { NONE, REFUSED, FAILS, CHANGES_NOTHING, WRITES, COMMANDS };
+    static const char *const stats[COMMANDS] = {
+        [NONE] = "",
+        [REFUSED] = "cmdstat_set:calls=0,rejected_calls=1,failed_calls=0\r\n",
+        [FAILS] = "cmdstat_set:calls=1,failed_calls=1\r\n",
+        [CHANGES_NOTHING] = "cmdstat_set:calls=1,failed_calls=0\r\n",
+        [WRITES] = "cmdstat_set:calls=1,failed_calls=0\r\n",
+    };
+    int own_n = _i & 1 ? 700 : 0, expired_n = _i & 2 ? 5 : 0;
+    bool saves = _i & 4;
+    for (int command = 0; command < COMMANDS; command++) {
+        struct hs_guard_info i = {0};
+        report(&i, own_n + expired_n, expired_n, "");
+        ck_assert(!i.health.has_written);
+        int changes_n = (saves ? 0 : own_n + expired_n) + (command == WRITES);
+        report(&i, changes_n, expired_n, stats[command]);
+        ck_assert_int_eq(i.health.has_written, command == WRITES);
+        report(&i, 0, expired_n, stats[command]);
+        ck_assert_int_eq(i.health.has_written, command == WRITES);
+    }
+}
+END_TEST
+
 START_TEST(the_rest_of_a_load_is_known_only_with_the_size_of_the_file)
 {
 #define LOADING(total, loaded) \
@@ -78,6 +115,7 @@ int main(void)
     tcase_add_loop_test(t, an_expiry_is_no_write_and_hides_none, 0,
                         sizeof(changes) / sizeof(changes[0]));
     tcase_add_test(t, a_write_is_remembered_until_the_server_restarts);
+    tcase_add_loop_test(t, only_a_write_command_that_changes_data_is_a_clients_write, 0, 8);
     tcase_add_test(t, the_rest_of_a_load_is_known_only_with_the_size_of_the_file);
     suite_add_tcase(s, t);
     return hs_test_main(s);
