@@ -91,14 +91,8 @@ enum hs_count_scope { HS_COUNT_LOCAL, HS_COUNT_FLEET };
 
 enum { HS_IGNORED_NAME_SIZE = 48 }; /* a longer name is cut */
 
-/* What hs_conf_load() gave at the start, which tells CONFIG REWRITE where each secret belongs. */
-struct hs_conf_start {
-    const struct hs_conf *conf; /* NULL: unknown */
-    const struct hs_conf_result *loaded;
-};
-
 struct hs_conf {
-    struct hs_conf_start start; /* not a directive; the caller keeps both parts unchanged */
+    bool has_directives; /* in the main file; not a directive */
     /* listening */
     uint16_t port, tls_port;
     char bind[HS_BIND_MAX][256]; /* addresses or names; a leading '-' means optional */
@@ -140,7 +134,6 @@ struct hs_conf {
     uint16_t announce_client_port, announce_client_tls_port; /* 0: the ports announced to nodes */
     char availability_zone[256];
     char announce_tags[HS_TAGS_SIZE]; /* at start; the topology has the tags in effect */
-    char file_tags[HS_TAGS_SIZE];     /* the tags that came from files; not a directive */
     /* Not directives: unknown names that a fleet member got in place of its seeds or its key. */
     char ignored_join[HS_IGNORED_NAME_SIZE], ignored_key[HS_IGNORED_NAME_SIZE];
     uint32_t cluster_databases; /* always 1 */
@@ -200,11 +193,10 @@ struct hs_conf {
     enum hs_agent_fence agent_fence;
     uint32_t agent_lease_ms;
     /* hearsay-specific directives */
-    uint32_t nodes_max; /* cluster-nodes-max: the largest cluster to prepare for */
-    /* The configured values if the open-file limit lowered them, otherwise 0. */
-    uint32_t nodes_max_asked, maxclients_asked;
-    uint32_t reactors;   /* 0: one per core, minus one for the owner thread */
-    uint32_t io_threads; /* the Redis directive; a hint if reactors is 0 */
+    uint32_t nodes_max;        /* cluster-nodes-max: the largest cluster to prepare for */
+    uint32_t maxclients_asked; /* if the limit of open files has lowered it, otherwise 0 */
+    uint32_t reactors;         /* 0: one per core, minus one for the owner thread */
+    uint32_t io_threads;       /* the Redis directive; a hint if reactors is 0 */
     bool inline_reactor, cpu_pinning, sandbox;
     char notification_script[HS_PATH_MAX]; /* "" for none */
     struct hs_ranges bus_allow;
@@ -290,15 +282,30 @@ void hs_conf_defaults(struct hs_conf *c);
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r);
 /* Hides the secret values of a command line from hs_arguments_copy() in the process list. */
 void hs_conf_hide_secrets(int argc, char **argv);
-/* Reads the same command line and its files again, and checks the result. `started` is what
- * hs_conf_load() returned. On failure, sets r->why. */
-bool hs_conf_reload(const struct hs_conf *started, int argc, char **argv, struct hs_conf *out,
-                    struct hs_conf_result *r);
+
+/* The command line, and what its files said when they were last read. A reload and a rewrite both
+ * change `read`, so the caller runs only one of them at a time. */
+struct hs_conf_source {
+    int argc;
+    char **argv;
+    struct hs_conf read; /* begins as the result of hs_conf_load() */
+};
+
+/* The command line and its files, as they are on disk. */
+struct hs_conf_files {
+    struct hs_conf conf;
+    struct hs_conf_result loaded;
+};
+
+/* Reads the files again. Refuses a main file that has lost all directives, and another `fleet`. On
+ * failure, sets disk->loaded.why. */
+bool hs_conf_read(const struct hs_conf_source *s, struct hs_conf_files *disk);
+/* Also checks the result, as a start would. */
+bool hs_conf_reload(const struct hs_conf_source *s, struct hs_conf_files *disk);
 
 struct hs_conf_changes {
-    const struct hs_conf *started, *applied; /* as loaded at the start; at the last reload */
-    const struct hs_conf *written;           /* from hs_conf_reload(), like `loaded` */
-    const struct hs_conf_result *loaded;
+    const struct hs_conf *read;
+    const struct hs_conf_files *disk;
     uint32_t clients_max; /* the size of the client tables */
     void (*report)(void *ctx, const char *directive, const char *sentence);
     void *ctx;
@@ -309,14 +316,9 @@ struct hs_conf_changes {
  * On failure, sets `why`, and `next` must be discarded. */
 bool hs_conf_take_edits(const struct hs_conf_changes *x, struct hs_conf *next, char *why,
                         size_t why_n);
-/* Records the edits that are now in effect in `running`. An edit that waits stays an edit. */
-void hs_conf_note_applied(struct hs_conf *applied, const struct hs_conf_changes *x,
-                          const struct hs_conf *running);
-/* Undoes the lowering of limits for the limit of open files, as CONFIG REWRITE does. */
-void hs_conf_restore_asked(struct hs_conf *c);
-/* Records that CONFIG REWRITE has written these values, which are therefore no edits. */
-void hs_conf_note_rewritten(struct hs_conf *applied, const struct hs_conf *rewritten,
-                            const struct hs_conf_result *loaded);
+/* Records the files as read, except for the edits that are not in effect in `running`. */
+void hs_conf_note_read(struct hs_conf_source *source, const struct hs_conf *disk,
+                       const struct hs_conf *running);
 /* Whether directive i has different values. */
 bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i);
 
@@ -514,13 +516,15 @@ void hs_conf_hash(const char *p, size_t n, char hex[HS_HASH_LEN]);
 
 /* ---- CONFIG REWRITE ---- */
 
-/* The text of a configuration file with the values of c; hs_free() it. Secrets from flags and
- * from other files stay out. NULL with `why` if such a file's secret has changed, or without
- * memory. */
-char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n,
-                           char *why, size_t why_n);
-/* Rewrites the file atomically with the values of c. Returns 0, or -1 with `why`. */
-int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t why_n);
+/* The main file's text with the values of c; hs_free() it. Secrets that `disk` has from flags and
+ * from other files stay out. NULL with `why` if such a file's secret has changed, if the text does
+ * not load, or without memory. */
+char *hs_conf_rewrite_text(const struct hs_conf *c, const struct hs_conf_files *disk,
+                           const char *text, size_t n, size_t *out_n, char *why, size_t why_n);
+/* Saves the running values in the main file, atomically, and keeps each edit that is not in effect
+ * yet. On failure, sets `why` and changes nothing. */
+bool hs_conf_rewrite(struct hs_conf_source *s, const struct hs_conf *running, char *why,
+                     size_t why_n);
 
 /* --help and --version, to standard output. */
 void hs_conf_print_help(void);

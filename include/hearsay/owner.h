@@ -31,24 +31,30 @@ enum hs_request_kind {
     HS_REQ_ACCUSERS, /* lists the nodes that report cmd.id as failing; `number` is their count */
     HS_REQ_PUBLISH,  /* publishes the messages left in `cmd`, and fills `receivers` */
     HS_REQ_REPLY,    /* cmd.publish has a question's token as its channel, and the reply */
-    HS_REQ_REWRITE,  /* writes the configuration to `path`; if `number` is not 0, see `why` */
+    HS_REQ_REWRITE,  /* saves the configuration; if `number` is not 0, see `why` */
     HS_REQ_REFRESH,  /* answered once the published view is current; see refresh_at_ms */
 };
 
 enum { HS_WHY_MAX = 512 };
 enum { HS_OWNER_SEND_BYTES = 64 << 20 }; /* limit on all send buffers together */
 
+/* CONFIG REWRITE. `run` is a task of the store thread, and sets `why` if it fails. */
+struct hs_rewriter {
+    bool (*run)(void *ctx, char why[HS_WHY_MAX]);
+    void *ctx;
+};
+
 struct hs_request {
     enum hs_request_kind kind;
     struct hs_conn_id conn; /* the client that gets the reply */
     struct hs_cmd cmd;
-    struct hs_conf *conf;     /* session-owned: input of HS_REQ_CONF, scratch of HS_REQ_REWRITE */
+    struct hs_conf *conf;     /* HS_REQ_CONF: session-owned */
     uint64_t conf_n;          /* HS_REQ_CONF: the version that was edited; refused if outdated */
     struct hs_tls_keys *keys; /* HS_REQ_CONF: new TLS keys, which the owner takes over; or NULL */
     struct hs_accuser *accusers; /* HS_REQ_ACCUSERS: session-owned result array */
     uint32_t accusers_max;
-    const char *path; /* HS_REQ_REWRITE: the configuration file */
-    char *why;        /* HS_REQ_REWRITE: session-owned, HS_WHY_MAX bytes of error text */
+    struct hs_rewriter rewrite; /* HS_REQ_REWRITE: owner only */
+    char *why;                  /* HS_REQ_REWRITE: session-owned, HS_WHY_MAX bytes of error text */
     struct hs_receivers *receivers; /* HS_REQ_PUBLISH: session-owned, one per message */
     bool is_count; /* the asks of PUBSUB NUMSUB, which prefer a short member list to an error */
     _Atomic enum hs_client_presence presence; /* of the client of its asks; the session sets this */
@@ -81,6 +87,7 @@ struct hs_owner_conf {
     struct hs_wake *followed;    /* posted for snapshots with a change; may be NULL */
     void (*shutdown)(void *ctx); /* called for a client's SHUTDOWN */
     void *shutdown_ctx;
+    struct hs_rewriter rewrite;
     /* Called when n pub/sub messages were lost. `publisher` is "" if unknown. May be NULL. */
     void (*missed)(void *ctx, const char *publisher, uint64_t n);
     void *missed_ctx;
@@ -109,9 +116,6 @@ bool hs_owner_order(struct hs_owner *o, const struct hs_cmd *cmd);
  * request while hs_owner_has_conf_order() is true. By then, the snapshot has the result. */
 void hs_owner_order_conf(struct hs_owner *o, struct hs_request *req);
 bool hs_owner_has_conf_order(const struct hs_owner *o);
-/* What the last CONFIG REWRITE has written since the previous call, for hs_free(); or NULL. It
- * matches the configuration file only during hs_store_hold_tasks(). */
-struct hs_conf *hs_owner_take_rewritten(void);
 /* How often this node has finished leaving its fleet. Any thread. */
 uint32_t hs_owner_leaves(const struct hs_owner *o);
 /* Returns the monotonic time of the last tick, which stops advancing if the owner hangs or runs out

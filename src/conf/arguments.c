@@ -279,7 +279,6 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
             return -1;
         if (!standard && realpath(argv[1], real) != NULL)
             snprintf(r->file, sizeof(r->file), "%s", real);
-        memcpy(c->file_tags, c->announce_tags, sizeof(c->file_tags));
         r->is_from_pipe = standard || stat(argv[1], &st) != 0 || !S_ISREG(st.st_mode);
         first = 2;
     }
@@ -299,18 +298,40 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
 }
 
 /* The process has entered `dir` since its start. */
-bool conf_load_again(struct conf_loader *l, int argc, char **argv)
+void conf_main_path(const struct hs_conf_source *s, char path[CONF_MAIN_PATH_MAX])
 {
-    char path[HS_PATH_MAX + PATH_MAX];
-    int first = strncmp(argv[1], "--", 2) == 0 ? 1 : 2;
-    bool is_relative = argv[1][0] != '/';
-    snprintf(path, sizeof(path), "%s%s%s", is_relative ? l->from : "", is_relative ? "/" : "",
-             argv[1]);
-    hs_conf_defaults(l->c);
-    if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first) ||
-        !check_seeds(l) || !load_access(l, "."))
+    bool is_relative = s->argv[1][0] != '/';
+    snprintf(path, CONF_MAIN_PATH_MAX, "%s%s%s", is_relative ? s->read.started_in : "",
+             is_relative ? "/" : "", s->argv[1]);
+}
+
+static bool load_main(struct conf_loader *l, const char *path, const struct hs_buffer *text)
+{
+    if (text == NULL)
+        return conf_load_file(l, path);
+    struct conf_loader inner = *l;
+    size_t mark_n = hs_text_mark_len(text->p, text->n);
+    inner.place = path;
+    inner.depth = 1;
+    inner.file = conf_add_file(l->r, path);
+    return conf_load_text(&inner, text->p + mark_n, text->n - mark_n);
+}
+
+bool conf_load_again(const struct hs_conf_source *s, const struct hs_buffer *text,
+                     struct hs_conf_files *out)
+{
+    char path[CONF_MAIN_PATH_MAX];
+    struct conf_loader l = {
+        .c = &out->conf, .r = &out->loaded, .place = "command line", .from = s->read.started_in};
+    HS_ASSERT(s->argc > 1);
+    int first = strncmp(s->argv[1], "--", 2) == 0 ? 1 : 2;
+    conf_main_path(s, path);
+    memset(l.r, 0, sizeof(*l.r));
+    hs_conf_defaults(l.c);
+    if ((first == 2 && !load_main(&l, path, text)) ||
+        !options(&l, s->argc - first, s->argv + first) || !check_seeds(&l) || !load_access(&l, "."))
         return false;
-    conf_fleet_defaults(l->c, l->c->fleet, l->r);
-    settle(l);
+    conf_fleet_defaults(l.c, l.c->fleet, l.r);
+    settle(&l);
     return true;
 }

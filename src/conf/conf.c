@@ -70,6 +70,19 @@ bool hs_conf_is_tls(uint32_t i)
     return conf_table[i].group == CONF_TLS;
 }
 
+bool conf_differs(const struct hs_conf *a, const struct hs_conf *b, const struct conf_row *row)
+{
+    char in_a[CONF_VALUE_MAX], in_b[CONF_VALUE_MAX];
+    conf_value_get(a, row, in_a, sizeof(in_a));
+    conf_value_get(b, row, in_b, sizeof(in_b));
+    return strcmp(in_a, in_b) != 0;
+}
+
+bool hs_conf_differs(const struct hs_conf *a, const struct hs_conf *b, uint32_t i)
+{
+    return conf_differs(a, b, &conf_table[i]);
+}
+
 /* As stock servers: the last who says a password is right. */
 static const char *set_default_user(struct hs_conf *c)
 {

@@ -288,6 +288,8 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
     int args_n = conf_line_split(line, args);
     if (args_n < 0)
         return conf_refuse_line(l, is_known(name) ? name : "...", text, n);
+    if (args_n > 0 && !l->is_included)
+        l->c->has_directives = true;
     return args_n == 0 || conf_load_words(l, args, args_n);
 }
 

@@ -1,4 +1,4 @@
-/* rewrite.c - CONFIG REWRITE: the values in use, in the file they came from.
+/* rewrite.c - the text that CONFIG REWRITE writes: the given values, in the main file.
  *
  * The file stays the reader's: comments, blank lines, order and what we do not
  * know are kept byte for byte, and so is a line that says what holds anyway.
@@ -19,12 +19,12 @@ enum {
 static const char mark[] = CONF_REWRITE_MARK;
 
 struct rewrite {
-    struct hs_conf now;   /* as it was asked for */
+    const struct hs_conf *now;
+    const struct hs_conf_files *disk;
     struct hs_conf other; /* the defaults, with one value replaced by a line's */
     struct hs_conf left;  /* its users have no line yet */
     struct hs_conf_result loaded;
     bool seen[HS_CONF_ROWS_MAX];
-    char written_tags[HS_TAGS_SIZE];
     bool marked;
     struct hs_buffer out;
     char *why;
@@ -71,7 +71,7 @@ static void put_comment(struct rewrite *w, const char *comment)
 static void put_line(struct rewrite *w, const struct conf_row *row, const char *comment)
 {
     char value[CONF_VALUE_MAX];
-    conf_value_get(&w->now, row, value, sizeof(value));
+    conf_value_get(w->now, row, value, sizeof(value));
     hs_buffer_printf(&w->out, "%s ", row->name);
     if (needs_quotes(row, value))
         put_quoted(w, value, strlen(value));
@@ -83,7 +83,7 @@ static void put_line(struct rewrite *w, const struct conf_row *row, const char *
 /* Whether w->other and the values in use agree on a row. */
 static bool agrees(const struct rewrite *w, const struct conf_row *row)
 {
-    return !conf_differs(&w->other, &w->now, row);
+    return !conf_differs(&w->other, w->now, row);
 }
 
 /* ---- users ---- */
@@ -119,18 +119,11 @@ static void take_user(struct rewrite *w, const char *line, size_t n, char *copy,
     if (rules == NULL)
         return;
     rules -= args[1].n + 1;
-    if (conf_has_user(&w->other, rules) || conf_home_of_user(&w->now, rules) != CONF_HOME_HERE)
+    if (conf_has_user(&w->other, rules) || conf_home_of_user(w->disk, rules) != CONF_HOME_HERE)
         put(w, line, n);
     else
         put_user(w, rules, comment);
     hs_user_drop(&w->left, args[1].p, args[1].n);
-}
-
-/* Only the file has the current value of a directive that SIGHUP reloads. Tags from flags are
- * still written. */
-static bool is_left_alone(const struct conf_row *row)
-{
-    return conf_is_reloaded(row) && row->kind != CONF_TAGS;
 }
 
 /* The row a line sets, or HS_NIL; its value goes to w->other. */
@@ -139,15 +132,11 @@ static uint32_t read_line(struct rewrite *w, char *line)
     char value[CONF_VALUE_MAX], why[256];
     struct hs_arg args[CONF_WORDS_MAX];
     int args_n = conf_line_split(line, args);
-    if (args_n >= 2 && conf_is_tags(&args[0])) { /* the line is kept, and a later one may win */
-        conf_tags_add(w->written_tags, args + 1, args_n - 1);
-        return HS_NIL;
-    }
     uint32_t i = args_n >= 2 ? hs_conf_find(args[0].p, args[0].n) : HS_NIL;
-    if (i != HS_NIL &&
-        (is_left_alone(&conf_table[i]) || conf_home_of_row(&w->now, i) != CONF_HOME_HERE ||
-         !conf_words_join(args + 1, args_n - 1, value) ||
-         !conf_value_set(&w->other, &conf_table[i], value, why, sizeof(why))))
+    if (i != HS_NIL && (conf_is_reloaded(&conf_table[i]) ||
+                        conf_home_of_row(w->now, w->disk, i) != CONF_HOME_HERE ||
+                        !conf_words_join(args + 1, args_n - 1, value) ||
+                        !conf_value_set(&w->other, &conf_table[i], value, why, sizeof(why))))
         return HS_NIL;
     return i;
 }
@@ -196,26 +185,14 @@ static void put_mark(struct rewrite *w)
 static void append_tags(struct rewrite *w, const struct conf_row *row)
 {
     struct hs_tag tag;
-    for (const char *at = w->now.announce_tags; hs_tags_next(&at, &tag);) {
-        if (hs_tags_have(w->written_tags, &tag) || hs_tags_have(w->now.file_tags, &tag))
+    for (const char *at = w->disk->conf.announce_tags; hs_tags_next(&at, &tag);) {
+        if (hs_tags_have(w->other.announce_tags, &tag))
             continue;
         put_mark(w);
         hs_buffer_printf(&w->out, "%s ", row->name);
         conf_tag_put(&w->out, &tag);
         put(w, "\n", 1);
     }
-}
-
-static void append(struct rewrite *w, const struct conf_row *row)
-{
-    if (is_left_alone(row))
-        return;
-    if (row->kind == CONF_TAGS) {
-        append_tags(w, row);
-        return;
-    }
-    put_mark(w);
-    put_line(w, row, "");
 }
 
 /* Copying the new secret here would expose it, and override every later edit of its file. */
@@ -226,7 +203,7 @@ static bool refuse_stale(struct rewrite *w, const char *name, const struct hs_co
         "the value of '%s' differs from line %u of %.200s, and a password is not copied out of "
         "its file. Put the new value there, and send CONFIG REWRITE again",
         name, (unsigned)at->line,
-        at->file != 0 ? w->now.start.loaded->files[at->file - 1] : "an included file");
+        at->file != 0 ? w->disk->loaded.files[at->file - 1] : "an included file");
     return false;
 }
 
@@ -235,26 +212,30 @@ static bool refuse_stale(struct rewrite *w, const char *name, const struct hs_co
 static bool append_rows(struct rewrite *w)
 {
     for (uint32_t i = 0; i < conf_table_n; i++) {
-        enum conf_home home = conf_home_of_row(&w->now, i);
-        if (w->seen[i] || home == CONF_HOME_ELSEWHERE || agrees(w, &conf_table[i]))
+        const struct conf_row *row = &conf_table[i];
+        enum conf_home home = conf_home_of_row(w->now, w->disk, i);
+        if (row->kind == CONF_TAGS)
+            append_tags(w, row);
+        if (conf_is_reloaded(row) || home == CONF_HOME_ELSEWHERE || agrees(w, row))
             continue;
         if (home == CONF_HOME_STALE)
-            return refuse_stale(w, conf_table[i].name, &w->now.start.loaded->places[i]);
-        append(w, &conf_table[i]);
+            return refuse_stale(w, row->name, &w->disk->loaded.places[i]);
+        put_mark(w);
+        put_line(w, row, "");
     }
     return true;
 }
 
-static bool append_users(struct rewrite *w, const char *users)
+static bool append_users(struct rewrite *w)
 {
     char name[HS_USER_NAME_LEN + 8];
-    for (const char *line = users; *line != '\0'; line += strcspn(line, "\n") + 1) {
-        enum conf_home home = conf_home_of_user(&w->now, line);
+    for (const char *line = w->now->users; *line != '\0'; line = conf_next_user(line)) {
+        enum conf_home home = conf_home_of_user(w->disk, line);
         if (home == CONF_HOME_ELSEWHERE || conf_has_user(&w->other, line))
             continue;
         snprintf(name, sizeof(name), "user %.*s", (int)strcspn(line, " "), line);
         if (home == CONF_HOME_STALE)
-            return refuse_stale(w, name, conf_place_of_user(&w->now, line));
+            return refuse_stale(w, name, conf_place_of_user(w->disk, line));
         put_mark(w);
         put_user(w, line, "");
     }
@@ -264,88 +245,62 @@ static bool append_users(struct rewrite *w, const char *users)
 /* A deleted user that has a line in another file may not log in after a restart. */
 static void overrule_deleted(struct rewrite *w)
 {
-    static const char nothing[] = " off resetchannels -@all\n";
-    char line[HS_USER_NAME_LEN + sizeof(nothing)];
-    for (const char *p = w->other.users; *p != '\0'; p += strcspn(p, "\n") + 1) {
+    char line[HS_USER_NAME_LEN + sizeof(" " CONF_DELETED_RULES)];
+    for (const char *p = w->disk->conf.users; *p != '\0'; p = conf_next_user(p)) {
         size_t n = strcspn(p, " ");
-        snprintf(line, sizeof(line), "%.*s%s", (int)n, p, nothing);
-        bool is_new = w->now.start.conf != NULL && conf_place_of_user(&w->now, p) == NULL;
-        if (!is_new && hs_conf_user(&w->now, p, n) == NULL && !conf_has_user(&w->other, line)) {
-            put_mark(w);
-            put_user(w, line, "");
-        }
+        if (hs_conf_user(w->now, p, n) != NULL || conf_is_user_saved(&w->other, w->now, p))
+            continue;
+        snprintf(line, sizeof(line), "%.*s " CONF_DELETED_RULES, (int)n, p);
+        put_mark(w);
+        put_user(w, line, "");
     }
 }
 
 static void reset_other(struct rewrite *w)
 {
     hs_conf_defaults(&w->other);
-    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
+    conf_fleet_defaults(&w->other, w->now->fleet, NULL);
 }
 
-/* Loads a text into w->other, with the files that it names. */
-static bool read_back(struct rewrite *w, const struct hs_buffer *text)
+/* Loads the new text into w->other, with the files that it names, but without the flags. */
+static bool read_back(struct rewrite *w)
 {
-    struct conf_loader l = {.c = &w->other, .r = &w->loaded, .place = "", .depth = 1};
-    if (w->now.started_in[0] != '\0')
-        l.from = w->now.started_in;
-    memset(&w->loaded, 0, sizeof(w->loaded));
-    reset_other(w);
-    size_t mark_n = hs_text_mark_len(text->p, text->n);
-    if (text->failed || !conf_load_text(&l, text->p + mark_n, text->n - mark_n))
-        return false;
+    struct conf_loader l = {.c = &w->other, .r = &w->loaded, .place = "the new file", .depth = 1};
     struct hs_conf *c = &w->other;
     char written[sizeof(c->aclfile)];
+    if (w->now->started_in[0] != '\0')
+        l.from = w->now->started_in;
+    memset(&w->loaded, 0, sizeof(w->loaded));
+    reset_other(w);
+    size_t mark_n = hs_text_mark_len(w->out.p, w->out.n);
+    bool ok = !w->out.failed && conf_load_text(&l, w->out.p + mark_n, w->out.n - mark_n);
     memcpy(written, c->aclfile, sizeof(written));
-    memcpy(c->aclfile, w->now.aclfile, sizeof(c->aclfile)); /* a flag's file gets its line later */
-    bool ok = conf_load_aclfile(&l, w->now.dir);
+    memcpy(c->aclfile, w->now->aclfile, sizeof(c->aclfile)); /* a flag's file gets its line later */
+    ok = ok && conf_load_aclfile(&l, ".");
     memcpy(c->aclfile, written, sizeof(written));
+    if (!ok)
+        snprintf(w->why, w->why_n, "the next start would refuse %s", w->loaded.why);
     return ok;
 }
 
-/* Appends what the files do not give. If they do not load, only this file's lines count. */
+/* Appends what the files do not give. */
 static bool append_rest(struct rewrite *w)
 {
-    bool is_loaded = read_back(w, &w->out);
-    if (is_loaded) {
-        memset(w->seen, 0, sizeof(w->seen));
-        memcpy(w->written_tags, w->other.announce_tags, HS_TAGS_SIZE);
-    } else {
-        reset_other(w);
-    }
-    if (!append_rows(w) || !append_users(w, is_loaded ? w->now.users : w->left.users))
+    if (!read_back(w) || !append_rows(w) || !append_users(w))
         return false;
     overrule_deleted(w);
+    if (!read_back(w))
+        return false;
     /* A start without the flag that has the password must fail, instead of being open. */
-    if (conf_needs_login(&w->now) && read_back(w, &w->out) && !conf_needs_login(&w->other)) {
+    if (conf_needs_login(w->now) && !conf_needs_login(&w->other)) {
         put_mark(w);
         put(w, CONF_LOGIN_MARK "\n", strlen(CONF_LOGIN_MARK "\n"));
     }
     return true;
 }
 
-/* The next start must accept the new text, unless the old text was at fault already. */
-static bool stays_loadable(struct rewrite *w, const struct hs_buffer *old)
-{
-    if ((old->n > 0 && !read_back(w, old)) || read_back(w, &w->out))
-        return true;
-    bool is_own_line = w->loaded.why[0] == ':';
-    snprintf(w->why, w->why_n, "the next start would refuse the new file, at %s%s",
-             is_own_line ? "line " : "", w->loaded.why + is_own_line);
-    return false;
-}
-
-/* A limit that was lowered for this run's limit of open files is another one's next time. */
-void hs_conf_restore_asked(struct hs_conf *c)
-{
-    if (c->nodes_max_asked != 0)
-        c->nodes_max = c->nodes_max_asked;
-    if (c->maxclients_asked != 0)
-        c->maxclients = c->maxclients_asked;
-}
-
-char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n,
-                           char *why, size_t why_n)
+char *hs_conf_rewrite_text(const struct hs_conf *c, const struct hs_conf_files *disk,
+                           const char *text, size_t n, size_t *out_n, char *why, size_t why_n)
 {
     HS_ASSERT(conf_table_n <= HS_CONF_ROWS_MAX);
     struct rewrite *w = hs_alloc(sizeof(*w));
@@ -355,15 +310,18 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
     }
     struct hs_buffer old = {0};
     hs_text_decode(text, n, &old);
-    *w = (struct rewrite){.now = *c, .left = *c, .why = why, .why_n = why_n};
-    hs_conf_restore_asked(&w->now);
+    w->now = c;
+    w->disk = disk;
+    w->why = why;
+    w->why_n = why_n;
+    hs_conf_copy(&w->left, c);
     reset_other(w);
     put(w, text, hs_text_mark_len(text, n));
     for (size_t at = 0, len; at < old.n; at += len) {
         len = hs_text_line_len(old.p + at, old.n - at);
         take_line(w, old.p + at, len);
     }
-    bool ok = append_rest(w) && !old.failed && !w->out.failed && stays_loadable(w, &old);
+    bool ok = append_rest(w) && !old.failed && !w->out.failed;
     if (old.failed || w->out.failed)
         snprintf(why, why_n, "out of memory");
     if (!ok)

@@ -57,30 +57,42 @@ static enum conf_home home_of(const struct hs_conf_place *at, bool is_changed)
     return at->line == 0 ? CONF_HOME_HERE : CONF_HOME_STALE;
 }
 
-enum conf_home conf_home_of_row(const struct hs_conf *c, uint32_t i)
+static bool is_in_other_file(const struct hs_conf_place *at)
+{
+    return at->line != 0 && at->file != MAIN_FILE;
+}
+
+/* The default user's line and requirepass hold the same password, so each one that no file has
+ * belongs with the other. */
+const struct hs_conf_place *conf_place_of_user(const struct hs_conf_files *disk, const char *line)
+{
+    static const struct hs_conf_place nowhere;
+    size_t n = strcspn(line, " ");
+    if (hs_conf_user(&disk->conf, line, n) != NULL)
+        return &disk->loaded.users[conf_user_ix(&disk->conf, line, n)];
+    if (strncmp(line, "default ", strlen("default ")) == 0)
+        return &disk->loaded.places[hs_conf_find("requirepass", strlen("requirepass"))];
+    return &nowhere;
+}
+
+enum conf_home conf_home_of_row(const struct hs_conf *c, const struct hs_conf_files *disk,
+                                uint32_t i)
 {
     const struct conf_row *row = &conf_table[i];
-    if (c->start.conf == NULL || !conf_is_secret(row))
+    const struct hs_conf_place *at = &disk->loaded.places[i];
+    if (!conf_is_secret(row))
         return CONF_HOME_HERE;
-    const char *now = (const char *)c + row->off, *then = (const char *)c->start.conf + row->off;
-    enum conf_home home = home_of(&c->start.loaded->places[i], strcmp(now, then) != 0);
-    return home == CONF_HOME_STALE && now[0] == '\0' ? CONF_HOME_HERE : home;
+    if (row->off == offsetof(struct hs_conf, requirepass) && !at->is_set &&
+        is_in_other_file(conf_place_of_user(disk, "default ")))
+        return CONF_HOME_ELSEWHERE;
+    enum conf_home home = home_of(at, conf_differs(c, &disk->conf, row));
+    return home == CONF_HOME_STALE && ((const char *)c)[row->off] == '\0' ? CONF_HOME_HERE : home;
 }
 
-const struct hs_conf_place *conf_place_of_user(const struct hs_conf *c, const char *line)
+enum conf_home conf_home_of_user(const struct hs_conf_files *disk, const char *line)
 {
-    size_t n = strcspn(line, " ");
-    if (c->start.conf == NULL || hs_conf_user(c->start.conf, line, n) == NULL)
-        return NULL;
-    return &c->start.loaded->users[conf_user_ix(c->start.conf, line, n)];
-}
-
-enum conf_home conf_home_of_user(const struct hs_conf *c, const char *line)
-{
-    const struct hs_conf_place *at = conf_place_of_user(c, line);
-    if (at == NULL)
-        return CONF_HOME_HERE;
-    enum conf_home home = home_of(at, !conf_has_user(c->start.conf, line));
+    enum conf_home home =
+        home_of(conf_place_of_user(disk, line), !conf_has_user(&disk->conf, line));
     bool has_password = memmem(line, strcspn(line, "\n"), " #", 2) != NULL;
     return home == CONF_HOME_STALE && !has_password ? CONF_HOME_HERE : home;
 }

@@ -239,6 +239,11 @@ static size_t line_len(const char *line)
     return len_before(line, '\n') + 1;
 }
 
+const char *conf_next_user(const char *line)
+{
+    return line + line_len(line);
+}
+
 /* Where the line of a user begins, or the end of all. */
 static char *find_line(char *users, const char *name, size_t n)
 {

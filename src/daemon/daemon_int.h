@@ -80,15 +80,13 @@ enum daemon_stop { DAEMON_ENDS, DAEMON_TERMINATES /* SIGTERM */, DAEMON_RESTARTS
 struct daemon {
     struct hs_server server; /* first: the part that plug-ins see */
     struct hs_conf conf;
-    struct hs_conf started; /* conf as it was loaded, before start-up adjusted it */
+    struct hs_conf_source source; /* after the start, only under hs_store_hold_tasks() */
     struct hs_conf_result loaded;
     struct reloads *reloads;            /* NULL before the first reload */
     char configured_tags[HS_TAGS_SIZE]; /* as of the last successful reload */
     bool has_default_tags;              /* likewise */
     char ordered_tags[2][HS_TAGS_SIZE]; /* lent to the owner thread */
     uint32_t tag_orders_n;
-    char **argv; /* SIGHUP reads the configuration again */
-    int argc;
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
     int parent_fd;                  /* daemonized: who waits for our start, or -1 */
     char executable[HS_REAL_PATH_MAX];
@@ -162,6 +160,7 @@ enum daemon_reader {
     READER_HTTP,
     READER_JOIN,
     READER_MAIN,
+    READER_STORE,
     READER_RENDER_CLIENTS,
     READER_RENDER_HTTP,
     READER_PLUGINS, /* the first of theirs */
@@ -226,8 +225,11 @@ void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
 bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 
 /* edits.c. Applies the edited live directives and users, and notes the outcome. */
-void daemon_apply_edits(struct daemon *d, const struct hs_conf *written,
-                        const struct hs_conf_result *loaded, struct hs_status_reload *outcome);
+void daemon_apply_edits(struct daemon *d, const struct hs_conf_files *disk,
+                        struct hs_status_reload *outcome);
+
+/* rewrite.c */
+bool daemon_rewrite(void *daemon, char why[HS_WHY_MAX]);
 
 /* tls_files.c */
 /* Takes ownership of the keys. `when` completes the log line. */

@@ -130,14 +130,14 @@ int main(int argc, char **argv)
     int code = DAEMON_OK;
     if (daemon_check_stack(&d) != DAEMON_OK)
         return DAEMON_REFUSED;
-    d.argc = argc;
-    d.argv = hs_arguments_copy(argc, argv);
-    hs_conf_hide_secrets(argc, d.argv);
+    d.source.argc = argc;
+    d.source.argv = hs_arguments_copy(argc, argv);
+    hs_conf_hide_secrets(argc, d.source.argv);
     hs_limit_thread_stacks();
     daemon_signals_defer();
     open_standard_streams();
     daemon_plugins_register(&d);
-    if (daemon_options(&d, argc, d.argv, &code))
+    if (daemon_options(&d, argc, d.source.argv, &code))
         return code;
     daemon_signals_init();
     daemon_sockets_inherit(&d);

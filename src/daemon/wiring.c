@@ -248,6 +248,7 @@ static int build_owner(struct daemon *d)
         .followed = d->server.on_change,
         .shutdown = daemon_signals_stop,
         .shutdown_ctx = d,
+        .rewrite = {daemon_rewrite, d},
         .missed = daemon_tell_missed,
         .missed_ctx = d->watch,
         .moved = daemon_tell_address,

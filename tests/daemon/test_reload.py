@@ -281,17 +281,23 @@ class Reload(Files):
         self.reload(node, "timeout 5\n")
         self.wait(lambda: node.call("CONFIG", "GET", "timeout")[1] == "5")
 
-    def test_an_emptied_file_opens_nothing_and_keeps_the_fleets_defaults(self):
+    def test_a_deleted_password_opens_nothing(self):
         for name, value in ("requirepass", "p"), ("user default", "off"):
             node = self.member(f"{name} {value}\n")
-            self.reload(node, "")
+            self.reload(node, "timeout 0\n")
             self.wait(lambda n=node, m=name: f"'{m}' is no longer set" in n.read_log())
             self.assertIn("NOAUTH", node.call("PING"))
-        self.file.write_text("fleet one\n")
+
+    def test_an_emptied_file_or_another_fleet_changes_nothing(self):
+        self.file.write_text("fleet one\ntag role db\nservice db 1 none\ntimeout 100\n")
         node = self.node(program=(HEARSAYD, self.file)).start()
-        self.reload(node, "")
-        self.wait(lambda: "fleet" in self.problem(node, "restart-needed"))
-        self.assertNotIn("Reloaded '", node.read_log())
+        for text, evidence in ("", "has no directive"), ("fleet two\n", "'fleet' has changed"):
+            self.reload(node, text)
+            self.wait(lambda e=evidence: e in self.problem(node, "reload-failed"))
+            self.assertIn(evidence, node.call("CONFIG", "REWRITE"))
+            self.assertEqual(members(node)[0]["tags"], ["role", "db"])
+            self.assertIn("passing", ctl(node, "services", "db").stdout)
+            self.assertNotIn("Reloaded", node.read_log())
 
     def test_a_deleted_line_does_not_uncover_the_open_default_user_of_an_acl_file(self):
         users = self.home / "users.acl"
@@ -307,7 +313,7 @@ class Reload(Files):
         node = self.member("")
         self.reload(node, "bus-allow 127.0.0.0/8\n")
         self.wait(lambda: "Reloaded 'bus-allow'" in node.read_log())
-        self.reload(node, "")
+        self.reload(node, "timeout 0\n")
         self.wait(lambda: "bus-allow" in (self.problem(node, "restart-needed") or ""))
         self.assertEqual(node.call("CONFIG", "GET", "bus-allow")[1], "127.0.0.0/8")
 

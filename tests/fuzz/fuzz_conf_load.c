@@ -39,11 +39,13 @@ static void write_file(int fd, const void *p, size_t n)
 
 static void is_rewritten(const struct hs_conf *conf, const uint8_t *data, size_t n, int fd)
 {
+    static struct hs_conf_files disk;
     static struct hs_conf again;
     static struct hs_conf_result result;
     char *argv[] = {"hearsayd", path, NULL};
     size_t out_n = 0;
-    char *out = hs_conf_rewrite_text(conf, (const char *)data, n, &out_n, NULL, 0);
+    HS_ASSERT(hs_conf_load(&disk.conf, 2, argv, &disk.loaded) == 0);
+    char *out = hs_conf_rewrite_text(conf, &disk, (const char *)data, n, &out_n, NULL, 0);
     HS_ASSERT(out != NULL);
     write_file(fd, out, out_n);
     hs_free(out);

@@ -5,7 +5,6 @@
 
 /* A stalled owner may still borrow the request, so this memory lasts as long as the process. */
 struct reloads {
-    struct hs_conf applied; /* the files at the last successful reload */
     struct hs_conf running, next;
     struct hs_request request;
 };
@@ -85,39 +84,28 @@ static const char *apply(struct daemon *d, const struct hs_conf_changes *x, char
     struct reloads *r = d->reloads;
     if (!daemon_await_conf_order(d))
         return "the owner thread is stalled";
-    struct hs_conf *rewritten = hs_owner_take_rewritten();
-    if (rewritten != NULL) {
-        hs_conf_restore_asked(rewritten);
-        hs_conf_note_rewritten(&r->applied, rewritten, x->loaded);
-    }
-    hs_free(rewritten);
     take_running(d, r);
     if (!hs_conf_take_edits(x, &r->next, why, why_n))
         return why;
-    /* An order makes a concurrent CONFIG SET fail, and log rotation sends SIGHUP too. */
+    /* An order makes a concurrent CONFIG SET fail. */
     const char *fault = has_changes(r) ? adopt(d, r, why, why_n) : NULL;
     if (fault == NULL)
-        hs_conf_note_applied(&r->applied, x, &r->next);
+        hs_conf_note_read(&d->source, &x->disk->conf, &r->next);
     return fault;
 }
 
-void daemon_apply_edits(struct daemon *d, const struct hs_conf *written,
-                        const struct hs_conf_result *loaded, struct hs_status_reload *outcome)
+void daemon_apply_edits(struct daemon *d, const struct hs_conf_files *disk,
+                        struct hs_status_reload *outcome)
 {
     char why[HS_WHY_MAX];
-    const char *fault = "out of memory";
-    if (d->reloads == NULL && (d->reloads = hs_reserve(sizeof(*d->reloads))) != NULL)
-        d->reloads->applied = d->started;
-    if (d->reloads != NULL)
-        fault = apply(d,
-                      &(struct hs_conf_changes){.started = &d->started,
-                                                .applied = &d->reloads->applied,
-                                                .written = written,
-                                                .loaded = loaded,
-                                                .clients_max = d->conf.maxclients,
-                                                .report = note_change,
-                                                .ctx = outcome},
-                      why, sizeof(why));
+    const struct hs_conf_changes x = {.read = &d->source.read,
+                                      .disk = disk,
+                                      .clients_max = d->conf.maxclients,
+                                      .report = note_change,
+                                      .ctx = outcome};
+    if (d->reloads == NULL)
+        d->reloads = hs_reserve(sizeof(*d->reloads));
+    const char *fault = d->reloads != NULL ? apply(d, &x, why, sizeof(why)) : "out of memory";
     if (fault != NULL)
         hs_server_reload_failed(outcome, "The settings stay as they are", fault);
 }

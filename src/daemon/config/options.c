@@ -47,8 +47,7 @@ static int load(struct daemon *d, int argc, char **argv)
         fprintf(stderr, "hearsayd: %s\n", d->loaded.why);
         return DAEMON_BAD_CONF;
     }
-    hs_conf_copy(&d->started, &d->conf);
-    d->conf.start = (struct hs_conf_start){&d->started, &d->loaded};
+    hs_conf_copy(&d->source.read, &d->conf);
     if (d->loaded.mode == HS_CONF_HELP || d->loaded.mode == HS_CONF_VERSION)
         return DAEMON_OK;
     /* Before the check, which looks into the directory too: for it a directory

@@ -8,11 +8,6 @@
 
 enum { REWRITE_WAIT_S = 5 }; /* a hung disk must not keep this thread from other signals */
 
-struct reload {
-    struct hs_conf written;
-    struct hs_conf_result loaded;
-};
-
 /* A plug-in's files can have tags, so the tags come last. */
 static void reload_plugins(struct daemon *d, const struct hs_conf *written,
                            struct hs_status_reload *outcome)
@@ -37,19 +32,19 @@ static void log_new_warnings(const struct hs_conf_result *old, const struct hs_c
 
 /* Returns NULL, or why the files are unusable. CONFIG REWRITE waits meanwhile: if it came between
  * the reading and the comparison, the values that it replaces would pass for edits. */
-static const char *read_and_apply(struct daemon *d, struct reload *r,
+static const char *read_and_apply(struct daemon *d, struct hs_conf_files *disk,
                                   struct hs_status_reload *outcome)
 {
     if (!hs_store_hold_tasks(d->store, REWRITE_WAIT_S))
         return "CONFIG REWRITE is still writing the file; send SIGHUP again";
-    bool is_valid = hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded) &&
-                    hs_commands_check_renamed(&r->written, &r->loaded);
+    bool is_valid =
+        hs_conf_reload(&d->source, disk) && hs_commands_check_renamed(&disk->conf, &disk->loaded);
     if (is_valid) {
-        log_new_warnings(&d->loaded, &r->loaded);
-        daemon_apply_edits(d, &r->written, &r->loaded, outcome);
+        log_new_warnings(&d->loaded, &disk->loaded);
+        daemon_apply_edits(d, disk, outcome);
     }
     hs_store_release_tasks(d->store);
-    return is_valid ? NULL : r->loaded.why;
+    return is_valid ? NULL : disk->loaded.why;
 }
 
 static void reload_configuration(struct daemon *d, struct hs_status_reload *outcome)
@@ -62,13 +57,13 @@ static void reload_configuration(struct daemon *d, struct hs_status_reload *outc
         reload_plugins(d, NULL, outcome);
         return;
     }
-    struct reload *r = hs_reserve(sizeof(*r));
-    const char *fault = r != NULL ? read_and_apply(d, r, outcome) : "out of memory";
+    struct hs_conf_files *disk = hs_reserve(sizeof(*disk));
+    const char *fault = disk != NULL ? read_and_apply(d, disk, outcome) : "out of memory";
     if (fault == NULL)
-        reload_plugins(d, &r->written, outcome);
+        reload_plugins(d, &disk->conf, outcome);
     else
         hs_server_reload_failed(outcome, "The settings stay as they are", fault);
-    hs_free(r);
+    hs_free(disk);
 }
 
 void daemon_reload(struct daemon *d)

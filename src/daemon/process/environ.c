@@ -177,7 +177,6 @@ static bool share_limit(struct daemon *d, uint64_t limit)
            " are needed. Raise 'ulimit -n'.",
            c->nodes_max, nodes, c->maxclients, clients, limit,
            fds_for(d, c->nodes_max, c->maxclients));
-    c->nodes_max_asked = c->nodes_max;
     c->maxclients_asked = c->maxclients;
     c->nodes_max = nodes;
     c->maxclients = clients;

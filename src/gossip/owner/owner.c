@@ -119,6 +119,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->followed = conf->followed;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
+    o->rewrite = conf->rewrite;
     o->moved = conf->moved;
     o->moved_ctx = conf->moved_ctx;
     o->missed = conf->missed;
@@ -154,7 +155,6 @@ void hs_owner_destroy(struct hs_owner *o)
         return;
     for (uint32_t r = 0; r < o->ports_n; r++)
         owner_port_fini(&o->ports[r]);
-    hs_free(hs_owner_take_rewritten());
     owner_deliveries_fini(&o->log);
     owner_caches_fini(&o->caches);
     owner_views_fini(o);

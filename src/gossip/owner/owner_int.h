@@ -222,6 +222,7 @@ struct hs_owner {
     uint32_t relays_n;                           /* this step's unsent HS_ACT_RELAY actions */
     void (*shutdown)(void *ctx);
     void *shutdown_ctx;
+    struct hs_rewriter rewrite;
     void (*missed)(void *ctx, const char *publisher, uint64_t n);
     void *missed_ctx;
     uint64_t undelivered_n; /* lost messages that were not reported yet */

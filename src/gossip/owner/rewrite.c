@@ -2,29 +2,20 @@
  * disk.
  *
  * Rewrites run one at a time, in order. Saves take priority, so a save waits for at most one
- * rewrite. The queue holds at most one request per client. Each rewrite uses the values current at
- * its start, so older values never overwrite newer ones.
+ * rewrite. The queue holds at most one request per client.
  */
 #include "owner_int.h"
 
-/* Not a field of the owner, because the last rewrite can outlast the owner. */
-static _Atomic(struct hs_conf *) rewritten;
-
-/* Runs on the store thread. To a holder of its tasks, the file and `rewritten` change together. */
+/* Runs on the store thread, and uses only the request, because it can outlast the owner. */
 static void rewrite(void *ctx)
 {
     struct hs_request *req = ctx;
-    req->number = hs_conf_rewrite(req->conf, req->path, req->why, HS_WHY_MAX);
-    struct hs_conf *written = req->number == 0 ? hs_alloc_raw(sizeof(*written)) : NULL;
-    if (written != NULL) {
-        *written = *req->conf;
-        hs_free(atomic_exchange(&rewritten, written));
-    }
+    req->number = req->rewrite.run(req->rewrite.ctx, req->why) ? 0 : -1;
 }
 
 static void begin(struct hs_owner *o)
 {
-    *o->rewrites->conf = o->conf;
+    o->rewrites->rewrite = o->rewrite;
     hs_store_ask(o->store, rewrite, o->rewrites);
 }
 
@@ -50,11 +41,6 @@ void owner_rewrites_take(struct hs_owner *o)
     owner_answer(o, req);
     if (o->rewrites != NULL)
         begin(o);
-}
-
-struct hs_conf *hs_owner_take_rewritten(void)
-{
-    return atomic_exchange(&rewritten, NULL);
 }
 
 bool owner_rewrites_ready(const struct hs_owner *o)

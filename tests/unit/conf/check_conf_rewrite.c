@@ -12,6 +12,24 @@
 #include <unistd.h>
 
 static struct hs_conf conf;
+static struct hs_conf_files disk; /* no secret comes from another file */
+static struct hs_conf_source source;
+
+static void start_with(char *path)
+{
+    static char *argv[] = {"hearsayd", NULL};
+    argv[1] = path;
+    source.argc = 2;
+    source.argv = argv;
+    ck_assert_int_eq(hs_conf_load(&source.read, 2, argv, &disk.loaded), 0);
+    conf = source.read;
+}
+
+static void rewrite(void)
+{
+    char why[512] = "";
+    ck_assert_msg(hs_conf_rewrite(&source, &conf, why, sizeof(why)), "%s", why);
+}
 
 static void setup(void)
 {
@@ -29,7 +47,7 @@ static void set(const char *name, const char *value)
 static void check(const char *text, const char *expected)
 {
     size_t n = 0;
-    char *out = hs_conf_rewrite_text(&conf, text, strlen(text), &n, NULL, 0);
+    char *out = hs_conf_rewrite_text(&conf, &disk, text, strlen(text), &n, NULL, 0);
     ck_assert_ptr_nonnull(out);
     ck_assert_uint_eq(n, strlen(expected));
     ck_assert_mem_eq(out, expected, n);
@@ -38,7 +56,7 @@ static void check(const char *text, const char *expected)
 
 START_TEST(what_needs_no_change_is_kept_byte_for_byte)
 {
-    static const char text[] = "# mine\n\n  Port   6379 \nsave \"\"\nmaxmemory 1gb\nnonsense";
+    static const char text[] = "# mine\n\n  Port   6379 \nsave \"\"\nmaxmemory 1gb\nhz 5";
     check(text, text);
     check("", "");
 }
@@ -47,10 +65,10 @@ END_TEST
 START_TEST(a_changed_line_is_replaced_in_place_and_a_second_one_goes)
 {
     set("cluster-node-timeout", "3000");
-    check("a 1\nCluster-Node-Timeout 2000 # mine\r\nb 2\ncluster-node-timeout 9\nc 3\n",
-          "a 1\ncluster-node-timeout 3000 # mine\nb 2\nc 3\n");
-    check("a 1\ncluster-node-timeout 2000\nb 2\ncluster-node-timeout 9\nc 3\n",
-          "a 1\ncluster-node-timeout 3000\nb 2\nc 3\n");
+    check("hz 1\nCluster-Node-Timeout 2000 # mine\r\nhz 2\ncluster-node-timeout 9\nhz 3\n",
+          "hz 1\ncluster-node-timeout 3000 # mine\nhz 2\nhz 3\n");
+    check("hz 1\ncluster-node-timeout 2000\nhz 2\ncluster-node-timeout 9\nhz 3\n",
+          "hz 1\ncluster-node-timeout 3000\nhz 2\nhz 3\n");
 }
 END_TEST
 
@@ -99,7 +117,7 @@ START_TEST(a_mark_and_other_ends_of_lines_are_seen_as_at_start)
     set("port", "7000");
     check("\xef\xbb\xbfport 6379\n", "\xef\xbb\xbfport 7000\n");
     size_t n;
-    char *utf8 = hs_conf_rewrite_text(&conf, "\xff\xfe#\0\xfc\0\n\0", 8, &n, NULL, 0);
+    char *utf8 = hs_conf_rewrite_text(&conf, &disk, "\xff\xfe#\0\xfc\0\n\0", 8, &n, NULL, 0);
     ck_assert(strncmp(utf8, "#\xc3\xbc\n", 4) == 0 && strstr(utf8, "\nport 7000\n") != NULL);
     hs_free(utf8);
     check("timeout 5\rport 6379\r", "timeout 0\nport 7000\n");
@@ -132,26 +150,34 @@ END_TEST
 
 START_TEST(a_limit_that_was_lowered_for_this_run_is_not_written)
 {
-    conf.nodes_max_asked = conf.nodes_max;
+    char name[] = "/tmp/hearsay-lowered-XXXXXX";
+    struct stat st;
+    close(mkstemp(name));
+    start_with(name);
     conf.maxclients_asked = conf.maxclients;
     conf.nodes_max = conf.maxclients = 100;
-    check("", "");
+    rewrite();
+    ck_assert(stat(name, &st) == 0 && st.st_size == 0);
     set("maxclients", "50");
-    check("maxclients 9\n", "maxclients 50\n");
+    rewrite();
+    start_with(name);
+    ck_assert_uint_eq(conf.maxclients, 50);
+    unlink(name);
 }
 END_TEST
 
 START_TEST(a_file_of_megabytes_is_rewritten)
 {
-    char name[] = "/tmp/hearsay-long-XXXXXX", why[256] = "", line[64];
+    char name[] = "/tmp/hearsay-long-XXXXXX", line[64];
     int fd = mkstemp(name);
     FILE *f = fdopen(fd, "w");
     for (int i = 0; i < 40000; i++)
         fprintf(f, "# a comment of a file that somebody has generated %d\n", i);
     fprintf(f, "port 6379\n");
     fclose(f);
+    start_with(name);
     set("port", "7000");
-    ck_assert_msg(hs_conf_rewrite(&conf, name, why, sizeof(why)) == 0, "%s", why);
+    rewrite();
     f = fopen(name, "r");
     fseek(f, -10, SEEK_END);
     ck_assert_ptr_nonnull(fgets(line, sizeof(line), f));
@@ -163,7 +189,7 @@ END_TEST
 
 START_TEST(a_file_left_by_a_crash_does_not_open_the_new_one_to_others)
 {
-    char dir[] = "/tmp/hearsay-rewrite-XXXXXX", path[64], left[80], why[256];
+    char dir[] = "/tmp/hearsay-rewrite-XXXXXX", path[64], left[80];
     struct stat st;
 
     ck_assert_ptr_nonnull(mkdtemp(dir));
@@ -172,8 +198,9 @@ START_TEST(a_file_left_by_a_crash_does_not_open_the_new_one_to_others)
     ck_assert_int_eq(close(open(path, O_CREAT | O_WRONLY, 0600)), 0);
     ck_assert_int_eq(close(open(left, O_CREAT | O_WRONLY, 0600)), 0);
     ck_assert_int_eq(chmod(left, 0666), 0);
+    start_with(path);
     set("requirepass", "secret");
-    ck_assert_int_eq(hs_conf_rewrite(&conf, path, why, sizeof(why)), 0);
+    rewrite();
     ck_assert_int_eq(stat(path, &st), 0);
     ck_assert_int_eq(st.st_mode & 0777, 0600);
     ck_assert_int_ne(stat(left, &st), 0);
@@ -194,7 +221,7 @@ int fsync(int fd)
 
 START_TEST(a_link_stays_one_and_a_directory_that_is_not_flushed_is_no_error)
 {
-    char dir[] = "/tmp/hearsay-rewrite-XXXXXX", path[64], link[64], why[256] = "";
+    char dir[] = "/tmp/hearsay-rewrite-XXXXXX", path[64], link[64];
     struct stat st;
 
     ck_assert_ptr_nonnull(mkdtemp(dir));
@@ -202,8 +229,9 @@ START_TEST(a_link_stays_one_and_a_directory_that_is_not_flushed_is_no_error)
     snprintf(link, sizeof(link), "%s/hearsay.conf", dir);
     ck_assert_int_eq(close(open(path, O_CREAT | O_WRONLY, 0600)), 0);
     ck_assert_int_eq(symlink("real.conf", link), 0);
+    start_with(link);
     set("requirepass", "secret");
-    ck_assert_msg(hs_conf_rewrite(&conf, link, why, sizeof(why)) == 0, "%s", why);
+    rewrite();
     ck_assert_int_eq(lstat(link, &st), 0);
     ck_assert(S_ISLNK(st.st_mode));
     ck_assert_int_eq(stat(path, &st), 0);

@@ -54,14 +54,15 @@ START_TEST(a_rewritten_file_gives_the_same_tags)
 {
     static const char file[] = "cluster-announce-tag a 1 # stays\ncluster-announce-tag b 1\n";
     static const char tags[] = "a=1\nb=2\nc=#\"it's\" \\ \xc2\xa0\nd=\n";
+    static struct hs_conf_files disk;
     size_t n, again_n;
     hs_conf_defaults(&conf);
-    memcpy(conf.announce_tags, tags, sizeof(tags));
-    char *text = hs_conf_rewrite_text(&conf, file, strlen(file), &n, NULL, 0);
+    memcpy(disk.conf.announce_tags, tags, sizeof(tags));
+    char *text = hs_conf_rewrite_text(&conf, &disk, file, strlen(file), &n, NULL, 0);
     ck_assert_mem_eq(text, file, strlen(file));
     ck_assert(load(text));
     ck_assert_str_eq(conf.announce_tags, tags);
-    hs_free(hs_conf_rewrite_text(&conf, text, n, &again_n, NULL, 0));
+    hs_free(hs_conf_rewrite_text(&conf, &disk, text, n, &again_n, NULL, 0));
     ck_assert_uint_eq(again_n, n);
     hs_free(text);
 }

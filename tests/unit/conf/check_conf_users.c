@@ -252,8 +252,11 @@ END_TEST
 
 static void check_rewritten(const char *text, const char *expected)
 {
+    static struct hs_conf_files disk;
+    char *argv[] = {"hearsayd", (char *)file("main.conf", text)};
     size_t n = 0;
-    char *out = hs_conf_rewrite_text(&conf, text, strlen(text), &n, NULL, 0);
+    ck_assert_int_eq(hs_conf_load(&disk.conf, 2, argv, &disk.loaded), 0);
+    char *out = hs_conf_rewrite_text(&conf, &disk, text, strlen(text), &n, NULL, 0);
     ck_assert_ptr_nonnull(out);
     ck_assert_msg(n == strlen(expected) && memcmp(out, expected, n) == 0, "%.*s", (int)n, out);
     hs_free(out);

@@ -324,20 +324,16 @@ void commands_config_rewrite(struct call *c)
         commands_error(c->s, "ERR The server is running without a config file");
         return;
     }
-    struct hs_conf *conf = hs_alloc(sizeof(*conf));
     uint8_t *why = hs_alloc(HS_WHY_MAX);
     struct commands_request *r = NULL;
-    if (conf == NULL || why == NULL)
+    if (why == NULL)
         commands_error(c->s, "ERR out of memory");
     else
         r = commands_request_new(c, HS_REQ_REWRITE);
     if (r == NULL) {
         hs_free(why);
-        hs_free(conf);
         return;
     }
-    r->base.conf = conf;
-    r->base.path = c->a->conf.config_file;
     r->base.why = (char *)why;
     r->bytes = why;
     r->answer = answer_rewrite;

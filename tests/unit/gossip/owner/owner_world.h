@@ -155,6 +155,13 @@ static void *run(void *p)
     return NULL;
 }
 
+static inline bool refuse_rewrite(void *ctx, char why[HS_WHY_MAX])
+{
+    (void)ctx;
+    strcpy(why, "no room");
+    return false;
+}
+
 static void setup(void)
 {
     hs_in_ring_init(&in_ring, in_slots, SLOTS);
@@ -170,7 +177,8 @@ static void setup(void)
                                   .reactors = 1,
                                   .snapshot = snapshot,
                                   .wake = &owner_wake,
-                                  .shutdown = on_shutdown};
+                                  .shutdown = on_shutdown,
+                                  .rewrite.run = refuse_rewrite};
     owner = hs_owner_create(&conf);
     ck_assert_ptr_nonnull(owner);
 }

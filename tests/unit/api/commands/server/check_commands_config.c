@@ -59,8 +59,6 @@ START_TEST(rewrite_is_asked_of_the_owner)
     ck_assert_int_eq(fake.kind, HS_REQ_REWRITE);
     fake.hold = true;
     fake_run("config rewrite");
-    ck_assert_str_eq(fake.held->base.path, "/no/such/file");
-    ck_assert_ptr_nonnull(fake.held->base.conf);
     strcpy(fake.held->base.why, "no room");
     fake.held->base.number = -1;
     ck_assert(fake.ops.reply(fake.session, fake.held, &fake.out));
