@@ -55,8 +55,10 @@ static bool dial(const struct broadcast *b, const struct member *m, struct sessi
                        .cancel = &is_interrupted};
     struct addrinfo *found;
     bool is_target = m->host[0] == '\0';
+    if (!is_target)
+        snprintf(o.host, sizeof(o.host), "%s", m->host);
     o.port = is_target ? o.port : m->port;
-    snprintf(s->name, sizeof(s->name), "%s port %u", is_target ? o.host : m->host, o.port);
+    snprintf(s->name, sizeof(s->name), "%s port %u", o.host, o.port);
     if (!is_target) {
         int code =
             getaddrinfo(m->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);

@@ -30,6 +30,7 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
                                   .port = (uint16_t)o->port,
                                   .tls = o->use_tls ? t->tls : NULL,
                                   .sni = o->sni,
+                                  .peer_name = hs_remote_tls_peer_name(&o->tls, o->host, o->sni),
                                   .connect_ms = CONNECT_MS,
                                   .reply_ms = t->probe_ms > 0 ? t->probe_ms : REPLY_MS,
                                   .reply_max = REPLY_MAX,

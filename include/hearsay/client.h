@@ -24,11 +24,15 @@ struct hs_remote_tls_conf {
     bool is_insecure;         /* do not verify the server's certificate */
 };
 
-/* Like redis-cli, the context verifies the certificate chain but not the host name. NULL on
- * failure, with the reason in why. */
+/* The context verifies the certificate chain. NULL on failure, with the reason in why. */
 struct ssl_ctx_st *hs_remote_tls_create(const struct hs_remote_tls_conf *conf, char *why,
                                         size_t why_n);
 void hs_remote_tls_destroy(struct ssl_ctx_st *tls);
+/* The name that the certificate of the server at `host` must have, or NULL. The system's
+ * authorities sign for anybody, so with them a chain proves nothing without a name. A CA that the
+ * user has named needs no name, as in redis-cli. */
+const char *hs_remote_tls_peer_name(const struct hs_remote_tls_conf *conf, const char *host,
+                                    const char *sni);
 
 struct hs_remote_conf {
     const char *host; /* a name or a numeric address; each resolved address is tried in turn */
@@ -38,6 +42,7 @@ struct hs_remote_conf {
     const char *source_ip;   /* NULL or "": any */
     bool has_small_segments; /* of HS_SMALL_SEGMENT bytes */
     const char *sni;         /* may be NULL */
+    const char *peer_name;   /* from hs_remote_tls_peer_name(), or NULL */
     int64_t connect_ms;      /* connect timeout per address; also the TLS handshake timeout */
     int64_t handshake_ms;    /* TLS handshake timeout, if longer than connect_ms */
     int64_t reply_ms;        /* timeout of each call, read or write */

@@ -1,6 +1,7 @@
 /* tls.h - non-blocking TLS over memory buffers. The caller does the socket I/O.
  *
- * New keys are loaded and validated as a set, and then swapped in. Open sessions keep their keys.
+ * New keys are loaded and validated as a set, and then swapped in. Open sessions keep their keys,
+ * and hs_tls_is_revoked() finds those whose peer the new keys no longer trust.
  * A certificate's dates never fail a load, because the clock may be wrong or may catch up.
  *
  * Threads: any thread may use a struct hs_tls. A session, or keys that are not adopted yet, belong
@@ -45,7 +46,8 @@ bool hs_tls_keys_have_expired(const struct hs_tls_keys *k);
 /* A non-fatal problem, such as a world-readable key, or "". */
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k);
 
-/* Makes the context accept only peers with one of these space-separated names; "" accepts any. */
+/* Makes the context's sessions accept only peers with one of these space-separated DNS names or IP
+ * addresses; "" accepts any. Call it once. Returns false if out of memory. */
 bool hs_tls_expect_names(struct ssl_ctx_st *ctx, const char *names);
 
 /* Creates a context without keys. Returns NULL if out of memory. */
@@ -61,6 +63,9 @@ bool hs_tls_review(struct hs_tls *t, hs_mono now, hs_mono *next_at);
 /* Rereads the files of the newest keys. hs_tls_adopt() discards the result if other keys were
  * adopted meanwhile. */
 struct hs_tls_keys *hs_tls_load_again(struct hs_tls *t, char *why, size_t why_n);
+
+/* How often the active keys have been replaced. Takes no lock. */
+uint32_t hs_tls_replacements(const struct hs_tls *t);
 
 /* When all certificates of the active keys are valid, in Unix seconds. Both 0 without keys. */
 struct hs_tls_dates {
@@ -124,8 +129,10 @@ enum hs_tls_result {
 
 /* NULL: no keys, or no memory. */
 struct hs_tls_session *hs_tls_open(struct hs_tls *t, enum hs_tls_side side);
-/* A session with the caller's client context. sni may be NULL. NULL: no memory. */
-struct hs_tls_session *hs_tls_open_client(struct ssl_ctx_st *ctx, const char *sni);
+/* A session with the caller's client context. The server's certificate must have peer_name, which
+ * must stay valid during the handshake. sni and peer_name may be NULL. NULL: no memory. */
+struct hs_tls_session *hs_tls_open_client(struct ssl_ctx_st *ctx, const char *sni,
+                                          const char *peer_name);
 /* Gives OpenSSL's session to the caller, bound to the socket. NULL: no memory. Close s either way.
  */
 struct ssl_st *hs_tls_release(struct hs_tls_session *s, int fd);
@@ -148,6 +155,10 @@ size_t hs_tls_pending(const struct hs_tls_session *s);
 const uint8_t *hs_tls_flight(struct hs_tls_session *s, size_t *n);
 void hs_tls_sent(struct hs_tls_session *s, size_t n);
 const char *hs_tls_why(const struct hs_tls_session *s);
+/* Whether the active keys have dropped the CA or the name by which the peer was accepted. The
+ * session has then failed. Always false during the handshake. Costs one comparison unless the keys
+ * were replaced since the last call. */
+bool hs_tls_is_revoked(struct hs_tls_session *s);
 /* After HS_TLS_FAILED with a shared key: whether both ends were this process. */
 bool hs_tls_reached_self(const struct hs_tls_session *s);
 /* Whether the peer's certificate holds this name: as its CN or as a DNS name. */

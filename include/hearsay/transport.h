@@ -47,6 +47,7 @@ struct hs_transport_conf {
     struct hs_tls *tls;         /* if set, use TLS with the daemon's keys */
     struct ssl_ctx_st *tls_ctx; /* alternative to `tls`, from hs_remote_tls_create() */
     const char *sni;            /* TLS server name; only used with tls_ctx */
+    const char *peer_name;      /* as for hs_tls_open_client(); only used with tls_ctx */
     const char *source_ip;
     bool has_small_segments; /* of HS_SMALL_SEGMENT bytes */
     uint16_t source_port;    /* several connections may share it; implies resets_on_close */

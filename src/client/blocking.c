@@ -113,7 +113,8 @@ static int dial(struct hs_remote *r, const struct hs_remote_conf *conf, const ch
                                               .tls_ctx = conf->tls,
                                               .source_ip = conf->source_ip,
                                               .has_small_segments = conf->has_small_segments,
-                                              .sni = conf->sni});
+                                              .sni = conf->sni,
+                                              .peer_name = conf->peer_name});
     if (err == 0)
         err = await(r, POLLOUT);
     return explain(r, err == 0 ? hs_transport_complete(&r->conn) : err);

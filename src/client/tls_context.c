@@ -61,6 +61,14 @@ SSL_CTX *hs_remote_tls_create(const struct hs_remote_tls_conf *conf, char *why, 
     return tls;
 }
 
+const char *hs_remote_tls_peer_name(const struct hs_remote_tls_conf *conf, const char *host,
+                                    const char *sni)
+{
+    if (conf->is_insecure || conf->ca_file != NULL || conf->ca_dir != NULL)
+        return NULL;
+    return sni != NULL ? sni : host;
+}
+
 void hs_remote_tls_destroy(SSL_CTX *tls)
 {
     SSL_CTX_free(tls);

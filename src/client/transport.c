@@ -63,7 +63,7 @@ static int dial_address(struct hs_transport *c, const struct hs_transport_conf *
     if (to->tls == NULL && to->tls_ctx == NULL)
         return 0;
     c->tls = to->tls != NULL ? hs_tls_open(to->tls, HS_TLS_BUS_OUT)
-                             : hs_tls_open_client(to->tls_ctx, to->sni);
+                             : hs_tls_open_client(to->tls_ctx, to->sni, to->peer_name);
     c->in = hs_alloc(HS_TLS_RECORD_MAX);
     return c->tls != NULL && c->in != NULL ? 0 : -ENOMEM;
 }
@@ -177,7 +177,7 @@ static int transmit(const struct hs_transport *c, const uint8_t *p, size_t n)
 static int flush_tls(struct hs_transport *c)
 {
     if (c->state == HS_TRANSPORT_OPEN && c->out_n > 0) {
-        if (!hs_tls_write(c->tls, c->out, c->out_n))
+        if (hs_tls_is_revoked(c->tls) || !hs_tls_write(c->tls, c->out, c->out_n))
             return -EPROTO;
         c->out_n = 0;
     }
@@ -218,6 +218,8 @@ static int receive(struct hs_transport *c, void *p, size_t n)
 static int receive_tls(struct hs_transport *c, void *p, size_t n)
 {
     for (;;) {
+        if (hs_tls_is_revoked(c->tls))
+            return -EPROTO;
         size_t used = 0, got = 0, left = c->in_n - c->in_off;
         enum hs_tls_result result =
             c->state == HS_TRANSPORT_OPEN

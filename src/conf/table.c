@@ -532,8 +532,9 @@ const struct conf_row conf_table[] = {
          "Require a certificate from clients. Bus peers always need one."),
     TEXT(SERVER, CONF_TLS, "tls-expected-peer-name", tls_peer_names, peer_names, "", LIVE,
          "Names, separated by spaces inside quotes. The certificate of a bus peer or a monitored "
-         "server must have one of them as a DNS name, or as its CN if it has no DNS name. By "
-         "default any certificate of a trusted CA is accepted."),
+         "server must have one of them as a DNS name or an IP address, or as its CN if it has no "
+         "DNS name. As in Redis, a certificate's wildcard matches one label, and .example accepts "
+         "every name below that domain. By default any certificate of a trusted CA is accepted."),
     TEXT(SERVER, CONF_TLS, "tls-protocols", tls_protocols, NULL, "", LIVE,
          "Allowed versions from TLSv1 to TLSv1.3, separated by spaces inside quotes. By "
          "default TLSv1.2 and TLSv1.3 are allowed."),

@@ -51,6 +51,7 @@ bool hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k)
     if (is_newest) {
         waited = t->waiting;
         unused = waits ? NULL : t->keys;
+        t->replacements_n += unused != NULL;
         t->waiting = waits ? k : NULL;
         t->keys = waits ? t->keys : k;
         t->adopted_n++;

@@ -1,4 +1,4 @@
-/* chain.c - verifies this node's own certificate as a peer would, and finds when that will fail.
+/* chain.c - verifies certificates outside a handshake, and finds when the node's own will fail.
  *
  * Only the chain in use counts, because a bundle may keep an expired or unrelated CA.
  */
@@ -30,14 +30,18 @@ struct hs_tls_dates tls_leaf_dates(SSL_CTX *ctx)
     return dates_of(SSL_CTX_get0_certificate(ctx));
 }
 
-/* NULL: no memory. */
-static X509_STORE_CTX *open_verification(SSL_CTX *ctx)
+static STACK_OF(X509) * own_chain(SSL_CTX *ctx)
 {
     STACK_OF(X509) *chain = NULL;
-    X509_STORE_CTX *v = X509_STORE_CTX_new();
     SSL_CTX_get0_chain_certs(ctx, &chain);
-    if (v != NULL && X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx),
-                                         SSL_CTX_get0_certificate(ctx), chain) == 1)
+    return chain;
+}
+
+/* NULL: no memory. */
+static X509_STORE_CTX *open_verification(SSL_CTX *ctx, X509 *cert, STACK_OF(X509) * chain)
+{
+    X509_STORE_CTX *v = X509_STORE_CTX_new();
+    if (v != NULL && X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx), cert, chain) == 1)
         return v;
     X509_STORE_CTX_free(v);
     return NULL;
@@ -46,7 +50,7 @@ static X509_STORE_CTX *open_verification(SSL_CTX *ctx)
 /* Returns an X509_V_* code. *all is when the whole chain is valid, as far as it was found. */
 static int verify_at(SSL_CTX *ctx, int64_t at_s, struct hs_tls_dates *all)
 {
-    X509_STORE_CTX *v = open_verification(ctx);
+    X509_STORE_CTX *v = open_verification(ctx, SSL_CTX_get0_certificate(ctx), own_chain(ctx));
     int error = X509_V_ERR_OUT_OF_MEM;
     *all = tls_leaf_dates(ctx);
     if (v != NULL) {
@@ -63,10 +67,11 @@ static int verify_at(SSL_CTX *ctx, int64_t at_s, struct hs_tls_dates *all)
     return error;
 }
 
-/* Verifies with the names and the security level of the context's handshakes. */
-static int verify_for(SSL_CTX *ctx, int purpose, unsigned long flags)
+/* Verifies with the security level of the context's handshakes. */
+static int verify_for(SSL_CTX *ctx, X509 *cert, STACK_OF(X509) * chain, int purpose,
+                      unsigned long flags)
 {
-    X509_STORE_CTX *v = open_verification(ctx);
+    X509_STORE_CTX *v = open_verification(ctx, cert, chain);
     int error = X509_V_ERR_OUT_OF_MEM;
     if (v != NULL && X509_STORE_CTX_set_purpose(v, purpose) == 1 &&
         X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(v), SSL_CTX_get0_param(ctx)) == 1) {
@@ -80,22 +85,29 @@ static int verify_for(SSL_CTX *ctx, int purpose, unsigned long flags)
 }
 
 /* The dates come first because they select among several issuers of one name. */
+int tls_peer_error(SSL_CTX *ctx, X509 *cert, STACK_OF(X509) * chain, int purpose)
+{
+    int error = verify_for(ctx, cert, chain, purpose, 0);
+    if (error != X509_V_OK)
+        error = verify_for(ctx, cert, chain, purpose, X509_V_FLAG_NO_CHECK_TIME);
+    if (error == X509_V_OK && !tls_has_expected_name(ctx, cert))
+        error = X509_V_ERR_HOSTNAME_MISMATCH;
+    return error;
+}
+
 int tls_chain_error(SSL_CTX *ctx, int purpose)
 {
-    if (verify_for(ctx, purpose, 0) == X509_V_OK)
-        return X509_V_OK;
-    return verify_for(ctx, purpose, X509_V_FLAG_NO_CHECK_TIME);
+    return tls_peer_error(ctx, SSL_CTX_get0_certificate(ctx), own_chain(ctx), purpose);
 }
 
 /* An intermediate that the verification passes over, such as an old cross-signature, does no harm.
  */
 bool tls_chain_has_expired_intermediate(SSL_CTX *ctx)
 {
-    STACK_OF(X509) *chain = NULL;
+    STACK_OF(X509) *chain = own_chain(ctx);
     struct hs_tls_dates all;
     if (verify_at(ctx, hs_clock().wall.ms / 1000, &all) != X509_V_ERR_CERT_HAS_EXPIRED)
         return false;
-    SSL_CTX_get0_chain_certs(ctx, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++) {
         const X509 *cert = sk_X509_value(chain, i);
         if (dates_of(cert).end_s == all.end_s &&

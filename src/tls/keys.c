@@ -182,19 +182,6 @@ static bool use_ciphers(SSL_CTX *ctx, const struct hs_conf *c, const struct comp
     return true;
 }
 
-bool hs_tls_expect_names(SSL_CTX *ctx, const char *names)
-{
-    X509_VERIFY_PARAM *param = SSL_CTX_get0_param(ctx);
-    X509_VERIFY_PARAM_set_hostflags(param, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    for (names += strspn(names, " "); *names != '\0'; names += strspn(names, " ")) {
-        size_t n = strcspn(names, " ");
-        if (X509_VERIFY_PARAM_add1_host(param, names, n) != 1)
-            return false;
-        names += n;
-    }
-    return true;
-}
-
 static void use_sessions(SSL_CTX *ctx, const struct hs_conf *c, enum hs_tls_side side)
 {
     static const unsigned char id[] = "hearsay";

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <string.h>
 
 /* ---- shared keys ---- */
 
@@ -60,11 +61,24 @@ bool hs_tls_reached_self(const struct hs_tls_session *s)
 
 /* ---- reasons ---- */
 
+static bool has_names(const SSL *ssl, const struct hs_tls_session *s, X509 *cert)
+{
+    const char *name = s != NULL ? s->peer_name : NULL;
+    size_t n = name != NULL ? strlen(name) : 0;
+    n -= n > 1 && name[n - 1] == '.'; /* a certificate has no absolute names */
+    return tls_has_expected_name(SSL_get_SSL_CTX(ssl), cert) &&
+           (name == NULL || (n > 0 && tls_has_name(cert, name, n)));
+}
+
 int tls_verified(int ok, X509_STORE_CTX *store)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     struct hs_tls_session *s = SSL_get_app_data(ssl);
     X509 *cert = X509_STORE_CTX_get_current_cert(store);
+    if (ok == 1 && X509_STORE_CTX_get_error_depth(store) == 0 && !has_names(ssl, s, cert)) {
+        X509_STORE_CTX_set_error(store, X509_V_ERR_HOSTNAME_MISMATCH);
+        ok = 0;
+    }
     if (ok == 0 && s != NULL && cert != NULL)
         X509_NAME_oneline(X509_get_subject_name(cert), s->subject, sizeof(s->subject));
     return ok;
@@ -96,7 +110,12 @@ void tls_explain(struct hs_tls_session *s)
     const char *reason = ERR_reason_error_string(e);
     if (explain_key(s, e))
         return;
-    if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+    if (verdict == X509_V_ERR_HOSTNAME_MISMATCH && s->peer_name != NULL) {
+        snprintf(s->why, sizeof(s->why),
+                 "its certificate %.60s is not for %.60s. Use --sni NAME or --cacert FILE",
+                 s->subject, s->peer_name);
+    } else if (ERR_GET_LIB(e) == ERR_LIB_SSL &&
+               ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
         snprintf(s->why, sizeof(s->why), "its certificate %s is refused: %s", s->subject,
                  X509_verify_cert_error_string(verdict));
     } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) >= SSL_AD_REASON_OFFSET) {

@@ -120,18 +120,28 @@ struct hs_tls_session *hs_tls_open(struct hs_tls *t, enum hs_tls_side side)
 {
     hs_lock_take(t->lock);
     SSL *ssl = t->keys == NULL ? NULL : SSL_new(t->keys->ctx[side]);
+    uint32_t replacements_n = hs_tls_replacements(t);
     hs_lock_release(t->lock);
-    return tls_session_open(ssl, side == HS_TLS_BUS_OUT);
+    struct hs_tls_session *s = tls_session_open(ssl, side == HS_TLS_BUS_OUT);
+    if (s != NULL) {
+        s->opened_by = t;
+        s->side = side;
+        s->checked_n = replacements_n;
+    }
+    return s;
 }
 
-struct hs_tls_session *hs_tls_open_client(SSL_CTX *ctx, const char *sni)
+struct hs_tls_session *hs_tls_open_client(SSL_CTX *ctx, const char *sni, const char *peer_name)
 {
     SSL *ssl = SSL_new(ctx);
     if (ssl != NULL)
         SSL_set_verify(ssl, SSL_CTX_get_verify_mode(ctx), tls_verified);
     if (ssl != NULL && sni != NULL)
         SSL_set_tlsext_host_name(ssl, sni);
-    return tls_session_open(ssl, true);
+    struct hs_tls_session *s = tls_session_open(ssl, true);
+    if (s != NULL)
+        s->peer_name = peer_name;
+    return s;
 }
 
 SSL *hs_tls_release(struct hs_tls_session *s, int fd)

@@ -11,7 +11,11 @@ struct buffer {
 
 struct hs_tls_session {
     SSL *ssl;
-    const uint8_t *in; /* of the call that is under way */
+    struct hs_tls *opened_by; /* NULL unless hs_tls_open() has opened the session */
+    enum hs_tls_side side;
+    uint32_t checked_n;    /* hs_tls_replacements() when the peer was last trusted */
+    const char *peer_name; /* see hs_tls_open_client() */
+    const uint8_t *in;     /* of the call that is under way */
     size_t in_n;
     struct buffer out, fly;
     size_t fly_off;

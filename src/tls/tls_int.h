@@ -27,6 +27,7 @@ struct hs_tls {
     struct hs_lock *lock; /* of keys and refusals: held for a look, never across a read */
     struct hs_tls_keys *keys, *waiting; /* `waiting` is NULL unless newer keys were not valid */
     uint64_t adopted_n;                 /* keys so far: the number of the newest */
+    _Atomic uint32_t replacements_n;    /* of `keys`; changes under the lock */
     /* The reviewing thread's own. */
     struct hs_tls_loader *loader;
     int64_t review_at;
@@ -74,11 +75,17 @@ uint64_t tls_handshake_id(const SSL *ssl);
 void tls_session_set_reflected(struct hs_tls_session *s, const _Atomic uint64_t *id);
 uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 
-/* outcome.c: says the same as ok, and notes whose certificate was refused. */
+/* outcome.c: adds the check of the names to ok, and notes whose certificate was refused. */
 int tls_verified(int ok, X509_STORE_CTX *store);
 
+/* names.c */
+bool tls_has_name(X509 *cert, const char *name, size_t n);
+bool tls_has_expected_name(const SSL_CTX *ctx, X509 *cert);
+
 /* chain.c: the context must have its certificate and its authorities. */
-/* The X509_V_* code of a peer with the same context, for an X509_PURPOSE_*, whatever the dates. */
+/* The X509_V_* code that the context gives a peer, for an X509_PURPOSE_*, whatever the dates. */
+int tls_peer_error(SSL_CTX *ctx, X509 *cert, STACK_OF(X509) * chain, int purpose);
+/* The same for a peer that has the context's own certificate. */
 int tls_chain_error(SSL_CTX *ctx, int purpose);
 struct hs_tls_dates tls_leaf_dates(SSL_CTX *ctx);
 bool tls_chain_has_expired_intermediate(SSL_CTX *ctx);

@@ -1,5 +1,6 @@
 # test: group=waiting load=50 jobs=quick,asan-nightly
 """hearsayctl status, why and events, and how the tool connects."""
+import itertools
 import json
 import os
 import pty
@@ -167,6 +168,25 @@ class Connections(CtlCase):
                         "events"), 0)
         self.expect(ctl(port, "events"), 2, "--tls")
         self.expect(ctl(port, "--tls", "--cacert", place / "none", "events"), 2, "cannot load")
+
+    def test_the_systems_authorities_need_the_hosts_name(self):
+        ca, port = lib.certs.Authority(self.directory() / "ca"), free_port()
+        cert, key = ca.sign("localhost")
+        node = self.node("--tls-port", port, "--tls-cert-file", cert, "--tls-key-file", key,
+                         "--tls-auth-clients", "no", "--requirepass", "sample")
+        env = {"SSL_CERT_FILE": str(ca.crt), "REDISCLI_AUTH": "sample"}
+        for host, sni, more in itertools.product(
+                ("localhost", "127.0.0.1"), (None, "localhost", "localhost.", "other"),
+                ((), ("--cacert", ca.crt), ("--insecure",))):
+            done = ctl(port, "--tls", "-h", host, *(("--sni", sni) if sni else ()), *more, "events",
+                       **env)
+            if more or (sni or host).startswith("localhost"):
+                self.expect(done, 0)
+            else:
+                self.expect(done, 2, f"/CN=localhost is not for {sni or host}")
+        done = subprocess.run([lib.BENCH, f"{node.host}:{port}", "--tls"], env=env, text=True,
+                              capture_output=True, timeout=60, check=False)
+        self.expect(done, 2, "is not for 127.0.0.1")
 
     def test_servers_that_cannot_be_asked(self):
         self.expect(ctl(free_port(), "status"), 2, "Connection refused")

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # test: group=waiting load=25 jobs=quick,asan-nightly
 """Every way of loading a certificate refuses one that peers would refuse, and keeps the old one."""
+import contextlib
 import shutil
 import signal
 import socket
@@ -11,6 +12,12 @@ import lib
 from lib import certs
 from lib.daemon import run
 from lib.fleet_case import FleetCase, ctl
+
+
+def linked(node):
+    """When the link to each neighbour was created."""
+    links = (dict(zip(link[::2], link[1::2])) for link in node.call("CLUSTER", "LINKS"))
+    return {link["node"]: link["create-time"] for link in links}
 
 
 class Renewal(FleetCase):
@@ -87,6 +94,38 @@ class Renewal(FleetCase):
         self.assertEqual(len(seed.call("CLUSTER", "NODES").splitlines()), 1)
         self.assertEqual(node.call("CONFIG", "SET", "tls-expected-peer-name", "first second"), "OK")
         self.settle([seed, node])
+
+    def test_a_removed_authority_ends_the_links_and_clients_that_rested_on_it(self):
+        old = certs.Authority(self.directory() / "old", "old")
+        both, own = self.ca.crt.read_text() + old.crt.read_text(), self.ca.dir / "own"
+        self.ca.crt.write_text(both)
+        own.write_text(both)
+        seed = self.member()
+        node = self.member(seed)
+        self.files = old.sign("excluded")
+        excluded = self.member(seed)
+        self.assertEqual(excluded.call("CONFIG", "SET", "tls-ca-cert-file", own), "OK")
+        self.settle([seed, node, excluded])
+        clients = []
+        for pair in self.files, self.ca.sign("client"):
+            raw = socket.create_connection(("127.0.0.1", seed.tls_port), 30)
+            clients.append(self.ca.context(pair).wrap_socket(raw))
+            self.addCleanup(clients[-1].close)
+            clients[-1].sendall(b"PING\r\n")
+            self.assertEqual(clients[-1].recv(99), b"+PONG\r\n")
+        self.wait(lambda: len(linked(seed)) == 2 and len(linked(node)) == 2)
+        kept = linked(seed)[node.call("CLUSTER", "MYID")]
+
+        self.ca.crt.write_text(both.removesuffix(old.crt.read_text()))
+        seed.process.send_signal(signal.SIGHUP)
+        self.assertEqual(node.call("CONFIG", "SET", "tls-ca-cert-file", self.ca.crt), "OK")
+        self.wait(lambda: not linked(excluded) and len(linked(seed)) == 1)
+        self.assertIn("no longer trusted", seed.read_log())
+        self.assertEqual(list(linked(seed).values()), [kept])
+        with contextlib.suppress(ConnectionResetError, ssl.SSLEOFError):
+            self.assertEqual(clients[0].recv(99), b"")
+        clients[1].sendall(b"PING\r\n")
+        self.assertEqual(clients[1].recv(99), b"+PONG\r\n")
 
     def test_the_metrics_port(self):
         self.refuses(self.start("--metrics-tls", "yes", "--metrics-port", self.port), "clientAuth")

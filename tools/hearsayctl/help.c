@@ -29,7 +29,7 @@ static const char connection_options[] =
     "  --cacertdir DIR          Directory of certificate authorities to trust.\n"
     "  --cert FILE              Client certificate.\n"
     "  --key FILE               Private key of the client certificate.\n"
-    "  --sni NAME               Server name to send in the TLS handshake.\n"
+    "  --sni NAME               Server name to send, and to expect without --cacert.\n"
     "  --insecure               Do not verify the server's certificate.\n"
     "  --json                   Print JSON instead of text.\n";
 

@@ -210,8 +210,8 @@ struct dropper {
 enum { REVOKE_PAUSE_MS = 20 };
 
 struct revocation {
-    uint32_t removals_n; /* hs_keyring_removals() when the scan began */
-    uint32_t left_n;     /* connections that the scan has yet to visit */
+    uint32_t changes_n; /* of keys and certificates, when the scan began */
+    uint32_t left_n;    /* connections that the scan has yet to visit */
     int64_t closed_ms;
 };
 

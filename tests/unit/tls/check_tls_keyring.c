@@ -98,7 +98,7 @@ START_TEST(a_reflected_link_fails_but_a_probe_reaches_its_own_process)
     ck_assert_int_eq(connect_to(a, a), 0);
     ck_assert_ptr_nonnull(strstr(hs_tls_why(server), "itself"));
     ck_assert_int_eq(
-        shake(hs_tls_open_client(hs_keyring_probe(a), NULL), hs_keyring_open(a, false)), 2);
+        shake(hs_tls_open_client(hs_keyring_probe(a), NULL, NULL), hs_keyring_open(a, false)), 2);
 }
 END_TEST
 
@@ -119,10 +119,10 @@ static SSL_CTX *context_with_certificate(void)
 START_TEST(a_certificate_never_replaces_the_key)
 {
     SSL_CTX *ctx = context_with_certificate();
-    ck_assert_int_eq(shake(hs_tls_open_client(ctx, NULL), tls_session_open(SSL_new(ctx), false)),
-                     2);
+    ck_assert_int_eq(
+        shake(hs_tls_open_client(ctx, NULL, NULL), tls_session_open(SSL_new(ctx), false)), 2);
     ck_assert_int_eq(shake(hs_keyring_open(a, true), tls_session_open(SSL_new(ctx), false)), 0);
-    ck_assert_int_eq(shake(hs_tls_open_client(ctx, NULL), hs_keyring_open(a, false)), 0);
+    ck_assert_int_eq(shake(hs_tls_open_client(ctx, NULL, NULL), hs_keyring_open(a, false)), 0);
     SSL *trusting = SSL_new(hs_keyring_probe(a));
     SSL_set_verify(trusting, SSL_VERIFY_NONE, NULL);
     shake(tls_session_open(trusting, true), tls_session_open(SSL_new(ctx), false));
@@ -150,7 +150,7 @@ START_TEST(the_public_id_without_the_secret_is_refused)
 {
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     SSL_CTX_set_psk_use_session_callback(ctx, offer_public_id);
-    ck_assert_int_eq(shake(hs_tls_open_client(ctx, NULL), hs_keyring_open(a, false)), 0);
+    ck_assert_int_eq(shake(hs_tls_open_client(ctx, NULL, NULL), hs_keyring_open(a, false)), 0);
     ck_assert_uint_eq(tls_session_key(server), hs_keyring_ids(a).v[0]);
     SSL_CTX_free(ctx);
 }

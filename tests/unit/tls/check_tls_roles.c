@@ -160,6 +160,9 @@ static const struct {
     {"x", "DNS:bus.example.test", true}, {"x", "DNS:y,DNS:SECOND", true},
     {"x", "DNS:*.example.test", true},   {"second", "IP:127.0.0.1", true},
     {"x", "DNS:b*.example.test", false}, {"second", "DNS:other", false},
+    {"x", "IP:10.0.0.1", true},          {"x", "IP:10.0.0.2,IP:fd00::1", true},
+    {"x", "IP:10.0.0.2", false},         {"10.0.0.1", "IP:10.0.0.2", true},
+    {"x", "DNS:a.b.below.test", true},   {"x", "DNS:below.test", false},
 };
 
 static bool connects(struct hs_tls *from, struct hs_tls *to, enum hs_tls_side side)
@@ -175,7 +178,8 @@ START_TEST(the_expected_name_binds_both_directions_of_the_bus_but_no_client)
 {
     issue(peers[_i].name, "subjectAltName", peers[_i].alternative, -60);
     struct hs_tls *peer = with_keys(&conf);
-    snprintf(conf.tls_peer_names, sizeof(conf.tls_peer_names), "bus.example.test  second");
+    snprintf(conf.tls_peer_names, sizeof(conf.tls_peer_names),
+             "bus.example.test  second 10.0.0.1 fd00:0::1 .below.test");
     expect(peers[_i].is_accepted ? NULL : "a name of tls-expected-peer-name");
     issue("own", "subjectAltName", "DNS:second", -60);
     struct hs_tls *own = with_keys(&conf);

@@ -203,6 +203,8 @@ static void await_peer(struct hs_reactor *r, struct conn *c, bool has_answered)
 
 static void establish(struct hs_reactor *r, struct conn *c)
 {
+    if (revoke_if_untrusted(r, c)) /* the keys may have changed during the handshake */
+        return;
     list_remove(r, &r->handshakes[c->secure->stage], c);
     conn_set_setup(c, SETUP_HANDSHAKE, SETUP_NONE);
     count_add(r->counts, COUNT_tls_handshakes, 1);

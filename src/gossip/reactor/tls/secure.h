@@ -54,6 +54,8 @@ void handshakes_serve(struct hs_reactor *r);
 int64_t handshakes_idle_ms(struct hs_reactor *r);
 
 /* revocation.c */
+/* Closes c and returns true if the trust that admitted its peer has been withdrawn. */
+bool revoke_if_untrusted(struct hs_reactor *r, struct conn *c);
 void revoke_links(struct hs_reactor *r);
 
 #endif
