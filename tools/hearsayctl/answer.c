@@ -174,7 +174,8 @@ static void handle(const struct options *o, const struct entry_point *e, struct 
 static bool serve(struct server *s, const struct options *o, const struct entry_point *e)
 {
     struct hs_reply reply;
-    if (log_in(s, o, e) != 0 || HS_REMOTE_CALL(&s->remote, &reply, "SUBSCRIBE", o->args[0]) != 0)
+    if (log_in(s, o, e) != 0 || server_identify(s) != 0 ||
+        HS_REMOTE_CALL(&s->remote, &reply, "SUBSCRIBE", o->args[0]) != 0)
         return false;
     if (hs_reply_starts(&reply, "ERR this node has left")) { /* until its restart */
         snprintf(s->remote.error, sizeof(s->remote.error), "the node has left its fleet");

@@ -66,7 +66,7 @@ enum exit_status run_config(const struct options *o)
     for (int i = 1; sets && i < o->args_n; i += 2)
         if (hs_conf_is_ignored(o->args[i], strlen(o->args[i])))
             die(EXIT_REFUSED, "hearsayd ignores '%s', so nothing was changed", o->args[i]);
-    server_open(&s, o, NULL, 0);
+    server_open_hearsayd(&s, o);
     enum exit_status status = sets ? set(&s, o) : get(&s, o);
     server_close(&s);
     return status;

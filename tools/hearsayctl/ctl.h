@@ -86,7 +86,12 @@ struct server {
 
 /* Connects and authenticates. host NULL: the node named on the command line. */
 void server_open(struct server *s, const struct options *o, const char *host, uint16_t port);
-/* The same for a host, but false if the connection or the login fails. */
+/* The same for the node named on the command line, with server_identify(). */
+void server_open_hearsayd(struct server *s, const struct options *o);
+/* Ends the program unless the peer is a hearsayd. It must precede each command that Redis would
+ * also execute, because the default port is Redis's. 0, or a negative errno. */
+int server_identify(struct server *s);
+/* Like server_open() for a host, but false if the connection or the login fails. */
 bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port);
 /* Connects to one address of the command line, without a login. 0, or a negative errno. */
 int server_connect(struct server *s, const struct options *o, const struct entry_point *e);

@@ -7,7 +7,7 @@ enum exit_status run_publish(const struct options *o)
 {
     struct server s;
 
-    server_open(&s, o, NULL, 0);
+    server_open_hearsayd(&s, o);
     struct hs_reply receivers = server_call(&s, WORDS("PUBLISH", o->args[0], o->args[1]));
 
     if (receivers.type != HS_REPLY_INTEGER)

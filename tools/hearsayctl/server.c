@@ -45,6 +45,7 @@ static int connect_to(struct server *s, const struct options *o, const char *hos
     s->has_answered = false;
     conf.host = host;
     conf.port = port;
+    conf.peer_name = hs_remote_tls_peer_name(&o->tls, host, conf.sni);
     if (host != NULL) {
         conf.socket_path = NULL;
         hs_endpoint_text(host, port, s->address);
@@ -185,16 +186,38 @@ static void ask_release(struct server *s, char release[RELEASE_LEN])
     snprintf(release, RELEASE_LEN, "%.*s", (int)found.n, found.n > 0 ? found.p : "");
 }
 
+_Noreturn static void reject_other_server(const struct server *s)
+{
+    die(EXIT_CANNOT_ASK,
+        "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd "
+        "node. " FLEET_HINT,
+        s->address);
+}
+
+/* A server checks permissions only for a command that it knows, so NOPERM is a proof too. */
+int server_identify(struct server *s)
+{
+    struct hs_reply reply;
+    int err = HS_REMOTE_CALL(&s->remote, &reply, "HEARSAY", "HELP");
+    if (err != 0 || reply.type == HS_REPLY_ARRAY || hs_reply_starts(&reply, "NOPERM"))
+        return err;
+    server_require_access(s, &reply);
+    reject_other_server(s);
+}
+
+void server_open_hearsayd(struct server *s, const struct options *o)
+{
+    server_open(s, o, NULL, 0);
+    require_reply(s, server_identify(s));
+}
+
 void server_require_success(struct server *s, const struct hs_reply *reply)
 {
     char error[ERROR_LEN], release[RELEASE_LEN];
     if (reply->type != HS_REPLY_ERROR)
         return;
     if (hs_reply_starts(reply, "ERR unknown command"))
-        die(EXIT_CANNOT_ASK,
-            "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd "
-            "node. " FLEET_HINT,
-            s->address);
+        reject_other_server(s);
     reply_copy(reply, error, sizeof(error));
     const char *why = error + (hs_reply_starts(reply, "ERR ") ? strlen("ERR ") : 0);
     bool lacks_command = reply_is_unknown_command(reply);

@@ -13,7 +13,7 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
     CMD("events", -3, READ | PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "LAST [<n>]|ON [<pattern> ...]|OFF: lists past events, or subscribes to new ones",
         commands_hearsay_events),
-    CMD("help", 2, LOADING | STALE, "hearsay", "7.2.0", ": this text", commands_help),
+    CMD("help", 2, NOAUTH | LOADING | STALE, "hearsay", "7.2.0", ": this text", commands_help),
     CMD("leave", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         ": this node leaves its fleet, until a restart or CLUSTER MEET", commands_hearsay_leave),
     CMD("links", 2, READ | LOADING | STALE, "hearsay", "7.2.0",
