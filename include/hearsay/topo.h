@@ -49,6 +49,7 @@ enum hs_topo_hold {
     HS_HOLD_NONE,
     HS_HOLD_UNREPORTED, /* a replica has data, and the local store has not reported its offset */
     HS_HOLD_COMPARING,  /* a replica has not answered */
+    HS_HOLD_EMPTY,      /* the same, and the local store has no data */
     HS_HOLD_BEHIND,     /* a replica has a higher offset */
 };
 

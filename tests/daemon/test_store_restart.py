@@ -91,10 +91,26 @@ class Restart(lib.Case):
         replica.pause()
         del self.offsets[replica]
         self.restart(master, 0)
+        master.call("CONFIG", "SET", "cluster-node-timeout", 1000)
         self.holds(lambda: not is_ok(master))
+        self.assertIn("may have the data has not answered", str(master.call("HEARSAY", "STATUS")))
+        master.call("CONFIG", "SET", "cluster-node-timeout", 15000)
         replica.resume()
         self.offsets[replica] = 100
         self.until(lambda: is_master(replica))
+
+    def test_no_reply_says_that_a_store_with_data_is_empty(self):
+        node = self.keep(Node()).start()
+        calls = ("DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "FLUSHALL", "FLUSHDB",
+                 "CLUSTER COUNTKEYSINSLOT 1", "CLUSTER GETKEYSINSLOT 1 1",
+                 "CLUSTER SLOT-STATS SLOTSRANGE 0 1")
+        for offset in 0, 1, 0:
+            node.call("HEARSAY", "OFFSET", offset)
+            for words in calls:
+                self.assertEqual("keeps no data" in str(node.call(*words.split())), offset > 0)
+            backup = subprocess.run(["redis-cli", "-p", str(node.port), "--rdb", "-"],
+                                    capture_output=True, timeout=60, check=False)
+            self.assertEqual(backup.returncode != 0, offset > 0)
 
     def test_a_restore_that_is_announced_keeps_the_role(self):
         master, replica = self.shard(100, 100)

@@ -35,6 +35,9 @@ enum {
     COMMANDS_SUBSCRIPTIONS_MAX = 100000, /* of one client; one more is refused */
 };
 
+/* A sidecar's store serves the request itself after this reply. */
+#define COMMANDS_NO_DATA "ERR hearsay keeps no data"
+
 /* Flags of commands. */
 enum {
     WRITE = 1,
@@ -60,6 +63,7 @@ enum {
     SUBSCRIBES = 1 << 20,      /* takes effect at a position in the delivery log */
     MAY_UNSUBSCRIBE = 1 << 21, /* likewise, if the client has subscriptions */
     PLUGIN = 1 << 22,          /* added by hs_commands_add() */
+    ALL_KEYS = 1 << 23, /* answers as an empty server, so it fails beside a store with data */
 };
 
 struct call;
@@ -338,6 +342,8 @@ void commands_close(void *session);
 void commands_drop(void *ctx, void *request);
 void commands_turn(void *ctx, uint32_t reactor);
 
+/* Replies with an error and returns true if the node's store has data. */
+bool commands_refuse_beside_data(struct call *c);
 /* ---- dispatch.c ---- */
 void commands_dispatch(struct session *s, const struct hs_published *view,
                        const struct hs_arg *argv, size_t argc);

@@ -78,6 +78,12 @@ static void add_cluster_down(struct assessment *a)
             "If no replica takes over, run CLUSTER FAILOVER FORCE on one. To overwrite the "
             "replicas instead, send HEARSAY RESTORE to this node",
             "this master's store has restarted with less data than a replica");
+    else if (t->hold == HS_HOLD_EMPTY)
+        health_add_cause(
+            a, code, NULL,
+            "Start the replica and its store. If its data is lost, forget that replica, or send "
+            "HEARSAY RESTORE to this node",
+            "this master's store is empty, and a replica that may have the data has not answered");
     else if (t->hold == HS_HOLD_COMPARING)
         health_add_cause(
             a, code, NULL, "The wait ends within a node timeout",

@@ -224,7 +224,7 @@ void commands_keys_run(struct call *c)
     if (p.keys_n == 0 && is_passed_on(c))
         return;
     c->rejected = false;
-    commands_error(c->s, "ERR hearsay keeps no data");
+    commands_error(c->s, COMMANDS_NO_DATA);
 }
 
 static bool is_shard_served(struct call *c)

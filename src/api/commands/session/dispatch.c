@@ -147,10 +147,20 @@ static void end_skip(struct session *s)
         s->reply = REPLY_ON;
 }
 
+bool commands_refuse_beside_data(struct call *c)
+{
+    bool has_data = c->view->topo->nodes[0].repl_offset > 0;
+    if (has_data)
+        commands_error(c->s, COMMANDS_NO_DATA ", but this node's store has data. The store must "
+                                              "answer this command");
+    return has_data;
+}
+
 static void carry_out(struct call *c)
 {
     int64_t began_ns = hs_clock_ns();
-    c->cmd->run(c);
+    if ((c->cmd->flags & ALL_KEYS) == 0 || !commands_refuse_beside_data(c))
+        c->cmd->run(c);
     if (c->rejected) {
         commands_cmdstats_rejected(c);
         return;

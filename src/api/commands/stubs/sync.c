@@ -35,7 +35,8 @@ void commands_cmd_sync(struct call *c)
 {
     bool is_tool = strcmp(c->cmd->name, "sync") == 0 && !c->s->is_replica;
     if (c->s->rdb_only || is_tool) {
-        put_empty_rdb(c);
+        if (!commands_refuse_beside_data(c))
+            put_empty_rdb(c);
         return;
     }
     hs_events_asked_for_data(c->a->conf.watch);

@@ -5,9 +5,10 @@
  * and each replica answers with an offset that its store has reported since (withholding.c). If a
  * replica is ahead, the master sends it MFSTART, and that replica runs a forced election.
  *
- * A replica that does not answer delays the master for a limited time. The doubt itself lasts until
- * the master's first write, because a later handover still loses nothing. Nodes without stores
- * report no offsets, and so never hold.
+ * A replica that does not answer delays a master with data for a limited time. The doubt itself
+ * lasts until the master's first write, because a later handover still loses nothing. An empty
+ * master waits without a limit, because its first write would replace the only copy of the shard.
+ * Nodes without stores report no offsets, and so never hold.
  */
 #include "cluster/calls.h"
 
@@ -100,16 +101,16 @@ static int64_t age_ms(const struct hs_core *c)
     return c->now.mono.ms - c->comparison.began_at;
 }
 
-/* An empty store has no data to serve meanwhile, and its replicas have the most to lose. */
 static enum hs_topo_hold hold_for(const struct hs_core *c, const struct answers *a)
 {
-    bool is_patient = own_offset(c) == 0 || a->may_be_behind;
-    int64_t wait_ms = later(ANSWER_MS, is_patient ? c->conf.node_timeout_ms : 0);
+    int64_t wait_ms = later(ANSWER_MS, a->may_be_behind ? c->conf.node_timeout_ms : 0);
 
     if (c->offset_at == 0)
         return a->may_be_behind ? HS_HOLD_UNREPORTED : HS_HOLD_NONE;
     if (a->is_behind)
         return HS_HOLD_BEHIND;
+    if (a->is_incomplete && own_offset(c) == 0)
+        return HS_HOLD_EMPTY;
     return a->is_incomplete && age_ms(c) < wait_ms ? HS_HOLD_COMPARING : HS_HOLD_NONE;
 }
 
