@@ -86,9 +86,10 @@ struct hs_published {
     int64_t published_ms;  /* monotonic */
     char save_error[128];
     int save_errno;
-    int64_t started_ms; /* Unix ms */
-    hs_mono started_at; /* for the uptime, which no step of the wall clock changes */
-    uint64_t version;   /* increases with every publication, even if only times changed */
+    bool is_drain_saved; /* a restart would find this node drained or not, as `topo` shows it */
+    int64_t started_ms;  /* Unix ms */
+    hs_mono started_at;  /* for the uptime, which no step of the wall clock changes */
+    uint64_t version;    /* increases with every publication, even if only times changed */
 };
 
 /* Whether the publishing thread has stalled, so that service discovery must not trust the snapshot.

@@ -53,9 +53,12 @@ struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo 
 struct hs_store *hs_store_open_cache(const char *path, int64_t now_ms, struct hs_topo **boot,
                                      char *why, size_t why_n, int *exit_code);
 
-/* Why the opened file gave no state. HS_STORE_INTACT includes a missing file. */
-enum hs_store_finding { HS_STORE_INTACT, HS_STORE_EMPTIED, HS_STORE_DAMAGED };
+/* Why the opened file gave no state. HS_STORE_INTACT includes a missing file, unless the node that
+ * has lost the file was drained. */
+enum hs_store_finding { HS_STORE_INTACT, HS_STORE_EMPTIED, HS_STORE_DAMAGED, HS_STORE_ONLY_DRAIN };
 enum hs_store_finding hs_store_found(const struct hs_store *s);
+/* Whether the last save was of a drained node, even if nodes.conf has since been lost. Blocks. */
+bool hs_store_has_drain_mark(const struct hs_store *s);
 
 /* Once, before the first save. Applies to the local node's stored tags whatever has changed in the
  * configured tags since the file was written. `boot` then borrows them from the store. */

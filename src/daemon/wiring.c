@@ -42,7 +42,14 @@ static void answer_lost_state(struct daemon *d)
     enum hs_store_finding found = hs_store_found(d->store);
     if (found == HS_STORE_INTACT)
         return;
-    d->boot->nodes[0].is_drained = hs_conf_is_fleet(&d->conf);
+    d->boot->nodes[0].is_drained = hs_conf_is_fleet(&d->conf) || hs_store_has_drain_mark(d->store);
+    if (found == HS_STORE_ONLY_DRAIN) {
+        hs_log(HS_LOG_WARNING,
+               "This node starts drained, because it was drained when '%s' was lost. Run "
+               "'hearsayctl undrain' to give its services traffic.",
+               d->conf.cluster_config_file);
+        return;
+    }
     hs_log(HS_LOG_WARNING, "'%s' (in dir '%s') is %s, so this node starts with a new ID. %s",
            d->conf.cluster_config_file, d->conf.dir,
            found == HS_STORE_EMPTIED ? "empty" : "damaged",

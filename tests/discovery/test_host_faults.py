@@ -8,6 +8,7 @@ import shutil
 import signal
 import socket
 import ssl
+import subprocess
 import time
 import unittest
 
@@ -208,6 +209,40 @@ class Files(ConsulCase):
             self.assertIn("'drained', 1", status(node.start()))
             self.assertEqual(node.text("HEARSAY", "UNDRAIN"), "OK")
             self.wait(lambda: "passing" in str(node.text("HEARSAY", "SERVICES", "web")))
+
+    def test_a_drain_outlasts_the_deletion_of_the_file(self):
+        for services in ("--service", "web", 8080, "none"), ():
+            node = self.agent(1, *services)
+            file, mark = (pathlib.Path(node.dir, "nodes.conf" + end) for end in ("", ".drained"))
+            for is_drained, is_deleted in (1, True), (0, True), (0, False), (1, False):
+                self.assertEqual(node.text("HEARSAY", "DRAIN" if is_drained else "UNDRAIN"), "OK")
+                node.kill()
+                if is_deleted:
+                    file.unlink()
+                elif is_drained:  # 2.0.0 changes only nodes.conf
+                    mark.unlink()
+                else:
+                    mark.touch()
+                self.assertIn(f"'drained', {is_drained}", status(node.start()))
+                self.assertEqual(mark.exists(), is_drained)
+            node.stop()
+
+    def test_maintenance_is_acknowledged_only_when_it_is_saved(self):
+        disk = self.directory()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "none", disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        node = self.agent(1, "--dir", disk)
+        for enables in True, False:
+            path = f"agent/maintenance?enable={str(enables).lower()}"
+            with self.assertRaises(OSError):
+                (disk / "filler").write_bytes(bytes(1 << 20))
+            for _ in range(2):
+                self.assertEqual(node.api.call("PUT", path)[0], 500)
+                self.assertIn(f"'drained', {enables:d}", status(node))
+            (disk / "filler").unlink()
+            self.wait(lambda p=path: node.api.call("PUT", p)[0] == 200)
+            node.kill()
+            self.assertIn(f"'drained', {enables:d}", status(node.start()))
 
     def test_a_new_id_beside_old_files_is_logged(self):
         node = self.registered()

@@ -217,7 +217,12 @@ enum hs_registry_progress agent_progress(const struct hs_consul *s, const struct
         return hs_registry_is_shown(s->node.registry, q->change) ? HS_CHANGE_DONE
                                                                  : HS_CHANGE_PENDING;
     const struct hs_published *view = consul_view(s);
-    bool is_done = view->topo->nodes[0].is_drained == (q->effect == EFFECT_DRAIN);
+    bool is_shown = view->topo->nodes[0].is_drained == (q->effect == EFFECT_DRAIN);
+    enum hs_registry_progress progress = HS_CHANGE_PENDING;
+    if (is_shown && view->is_drain_saved)
+        progress = HS_CHANGE_DONE;
+    else if (is_shown && view->save_error[0] != '\0')
+        progress = HS_CHANGE_UNSAVED;
     hs_published_drop(view);
-    return is_done ? HS_CHANGE_DONE : HS_CHANGE_PENDING;
+    return progress;
 }

@@ -200,6 +200,7 @@ static void take_saved(struct hs_owner *o)
     uint64_t seq = hs_store_saved(o->store);
     if (seq == o->saved_seq || !owner_may_step(o))
         return;
+    o->published_stale |= owner_drain_is_unsaved(o);
     o->saved_seq = seq;
     struct hs_event ev = {.type = HS_EV_SAVED, .saved_seq = seq};
     owner_step(o, &ev);
@@ -213,6 +214,7 @@ static void take_save_failure(struct hs_owner *o)
     bool hangs = o->asked != NULL && hs_store_hangs(o->store);
     if ((failures == o->failures_told && !hangs) || !owner_may_step(o))
         return;
+    o->published_stale |= failures != o->failures_told && owner_drain_is_unsaved(o);
     o->failures_told = failures;
     if (o->asked == NULL)
         return;

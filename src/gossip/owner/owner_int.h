@@ -246,6 +246,7 @@ struct hs_owner {
     int64_t shown_ns;     /* when snapshot consumers were last woken */
 
     uint64_t save_seq, saved_seq;
+    uint64_t drain_seq; /* of the save that has the last HS_CMD_DRAIN */
     bool save_pending, save_sync;
     int64_t save_ns, save_cost_ns;
     int64_t save_deferred_ns; /* until when the pending save may wait; 0: it is not deferred */
@@ -378,6 +379,7 @@ void owner_rewrites_abandon(struct hs_owner *o);
 void owner_save_wanted(struct hs_owner *o, const struct hs_action *a);
 int64_t owner_save_due_ns(const struct hs_owner *o); /* INT64_MAX: nothing is pending */
 void owner_save_if_due(struct hs_owner *o);
+bool owner_drain_is_unsaved(const struct hs_owner *o);
 /* Returns false if out of memory. */
 bool owner_save_first(struct hs_owner *o);
 void owner_save_last(struct hs_owner *o);

@@ -116,6 +116,11 @@ void owner_save_if_due(struct hs_owner *o)
         submit(o, o->save_sync, false);
 }
 
+bool owner_drain_is_unsaved(const struct hs_owner *o)
+{
+    return o->saved_seq < o->drain_seq;
+}
+
 bool owner_save_first(struct hs_owner *o)
 {
     return submit(o, true, false);

@@ -45,6 +45,7 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
     p->published_ms = from / OWNER_NS_PER_MS;
     p->save_waits_ms = o->save_waits_ms;
     p->save_failures = hs_store_failures(o->store);
+    p->is_drain_saved = !owner_drain_is_unsaved(o);
     p->save_errno = hs_store_error(o->store, p->save_error, sizeof(p->save_error));
 
     const uint64_t *values;

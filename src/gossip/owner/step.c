@@ -31,6 +31,8 @@ void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs
     hs_core_step(o->core, ev, o->now, &o->acts);
     owner_dispatch(o, chunk);
     owner_chunks_filled(chunk, o->acts.bytes_n);
+    if (ev->type == HS_EV_COMMAND && ev->cmd->type == HS_CMD_DRAIN)
+        o->drain_seq = o->save_seq;
 
     o->stepped_ns = hs_clock_ns();
     uint64_t ns = (uint64_t)(o->stepped_ns - from);

@@ -298,7 +298,7 @@ static int write_all(const struct store_io *io, int fd, const char *text, size_t
 /* A rename is durable once its directory is. Some file systems, such as folders that a
  * virtual machine shares with its host, flush no directories and say EINVAL: more than they do
  * cannot be had there, and it is no reason to be without a saved vote for ever. */
-static int flush_dir(const struct store_file *f)
+int store_file_flush_dir(const struct store_file *f)
 {
     int fd = f->io->open(f->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
     if (fd < 0)
@@ -361,7 +361,7 @@ int store_file_replace(struct store_file *f, const char *text, size_t n, const c
     f->replaced_fd = f->fd;
     f->fd = fd;
     *step = "fsync of the directory";
-    return flush_dir(f);
+    return store_file_flush_dir(f);
 }
 
 /* The file's size stays the same, so no metadata has to reach the disk. */

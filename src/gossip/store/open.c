@@ -75,6 +75,8 @@ static int load(struct hs_store *s, const char *path, int64_t now_ms, struct hs_
     /* A member with services always leaves other files, so a lone empty file is a first start. */
     if (store_file_is_emptied(&s->file) && (!s->is_cache || store_file_has_remains(&s->file)))
         s->found = HS_STORE_EMPTIED;
+    else if (code == 0 && *boot == NULL && store_drain_is_marked(&s->file))
+        s->found = HS_STORE_ONLY_DRAIN;
     if (code != 1 || !s->is_cache)
         return code;
     s->found = HS_STORE_DAMAGED;

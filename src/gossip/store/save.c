@@ -106,8 +106,14 @@ int store_save(struct hs_store *s, const struct store_job *job, const char **ste
     char epochs[NODESCONF_EPOCHS_MAX];
     size_t len = nodesconf_epochs(epochs, job->current_epoch, job->last_vote_epoch);
     *step = "text";
-    if (job->t != NULL)
-        return save_topology(s, job, epochs, step);
+    if (job->t != NULL) {
+        int err = save_topology(s, job, epochs, step);
+        if (err != 0)
+            return err;
+        *step = "the mark of the drain";
+        s->is_drained = job->t->nodes[0].is_drained;
+        return store_drain_mark(&s->file, s->is_drained);
+    }
     *step = "read";
     if (!has_vars_in_place(s))
         return -EIO;

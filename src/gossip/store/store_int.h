@@ -126,6 +126,8 @@ int store_file_set_aside(struct store_file *f);
 /* The whole file, from hs_alloc(), NUL-terminated. 0 or a negative errno; *text
  * is NULL for an empty file. */
 int store_file_read(const struct store_file *f, char **text, size_t *n);
+/* Makes new, renamed and removed names in the directory durable. 0 or a negative errno. */
+int store_file_flush_dir(const struct store_file *f);
 /* Whether another program has deleted or replaced the file. */
 bool store_file_is_gone(const struct store_file *f);
 /* Replaces the file by text: all of it, or nothing. 0, or a negative errno with
@@ -137,6 +139,12 @@ bool store_file_overwrite(struct store_file *f, size_t off, const char *text, si
 /* Frees the replaced file. That can wait for the disk, so a save is confirmed first. */
 void store_file_close_replaced(struct store_file *f);
 void store_file_close(struct store_file *f);
+
+/* ---- drain_mark.c ---- */
+
+bool store_drain_is_marked(const struct store_file *f);
+/* Creates or removes the mark, if necessary. 0 or a negative errno. */
+int store_drain_mark(const struct store_file *f, bool is_drained);
 
 /* ---- kept.c ---- */
 
@@ -208,6 +216,7 @@ struct hs_store {
     int64_t last_save_ms, review_at;
     struct store_job last; /* the last job that succeeded, without its topology */
     struct store_epochs epochs;
+    bool is_drained; /* by the last saved topology */
 };
 
 #endif

@@ -251,6 +251,8 @@ static void review_files(struct hs_store *s)
     s->due_since_ms = s->due_since_ms != 0 ? s->due_since_ms : clock_ms();
     pthread_mutex_unlock(&s->lock);
     hs_files_review(s->file.path);
+    if (s->is_drained)
+        store_drain_mark(&s->file, true); /* the next review tries again */
     bool is_gone = s->last.is_pending && store_file_is_gone(&s->file);
     pthread_mutex_lock(&s->lock);
     bool saves = is_gone && !s->slot.is_pending;

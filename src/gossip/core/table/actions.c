@@ -63,11 +63,14 @@ void core_reply(struct hs_core *c, uint64_t token, enum hs_cmd_err err, int64_t 
 /* A client waits, so the save is urgent: the store would otherwise delay it to merge later ones. */
 bool core_reply_when_saved(struct hs_core *c, uint64_t token)
 {
-    if (c->saves.saveconfigs_n == SAVECONFIGS_MAX)
+    bool has_client = token != 0;
+
+    if (has_client && c->saves.saveconfigs_n == SAVECONFIGS_MAX)
         return false;
     core_want_save(c);
     c->saves.sync_wanted = true;
-    c->saves.saveconfigs[c->saves.saveconfigs_n++] =
-        (struct saveconfig){.token = token, .seq = c->saves.seq + 1};
+    if (has_client)
+        c->saves.saveconfigs[c->saves.saveconfigs_n++] =
+            (struct saveconfig){.token = token, .seq = c->saves.seq + 1};
     return true;
 }
