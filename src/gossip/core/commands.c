@@ -116,49 +116,6 @@ static enum hs_cmd_err replicate(struct hs_core *c, const struct hs_cmd *cmd)
     return HS_CMD_OK;
 }
 
-/* CLUSTER RESET forgets all nodes and slots, and leaves the shard. A master with its former shard
- * ID would look like that shard's successor. HARD also changes the ID and zeroes the epochs. */
-static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
-{
-    if (!i_am_master(c))
-        core_become_master(c);
-    c->manual.end_at = 0;
-    core_comparison_end(c);
-    core_close_slots(c);
-    for (uint32_t s = 0; s < HS_SLOTS; s++)
-        core_slot_set(c, s, NIL16);
-    for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i))
-            core_node_remove(c, i);
-    for (uint32_t i = 0; i < c->opts.links_max && cmd->reset.hard; i++)
-        if (c->links[i].up) /* peers associate these links with the old node ID */
-            core_close(c, (struct hs_link){i, c->links[i].gen});
-    core_mesh_stop(c);
-    core_life_event(c, LIFE_RESET);
-    c->fleet.is_reset = true;
-    c->contacts.n = 0;
-    if (is_fleet(c))
-        core_fleet_list_reset(c);
-    else
-        core_list_reset(c, false);
-    c->blacklist.n = c->blacklist.ping_ix = 0;
-    c->failed_handshakes_n = 0;
-    if (cmd->reset.hard) {
-        c->current_epoch = 0;
-        c->sent_epoch = 0;
-        c->vote.last_epoch = 0;
-        c->election = (struct election){0};
-        edit_cold(c, SELF)->config_epoch = 0;
-        core_node_rename(c, SELF, (const uint8_t *)cmd->reset.id.hex);
-    }
-    core_set_shard(c, SELF, cmd->reset.shard_id);
-    core_node_flags(c, SELF, 0, HS_NODE_MIGRATE_TO);
-    core_hdr_build(c);
-    c->state.is_due = true;
-    core_want_sync(c);
-    return HS_CMD_OK;
-}
-
 static enum hs_cmd_err set_config_epoch(struct hs_core *c, const struct hs_cmd *cmd)
 {
     if (c->nodes_n > 1)
@@ -239,8 +196,6 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         return forget(c, cmd);
     case HS_CMD_REPLICATE:
         return replicate(c, cmd);
-    case HS_CMD_RESET:
-        return reset(c, cmd);
     case HS_CMD_SET_CONFIG_EPOCH:
         return set_config_epoch(c, cmd);
     case HS_CMD_CONF:
@@ -314,6 +269,9 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_SETSLOT_NODE:
     case HS_CMD_SETSLOT_STABLE:
         core_cmd_setslot(c, cmd);
+        break;
+    case HS_CMD_RESET:
+        core_cmd_reset(c, cmd);
         break;
     case HS_CMD_SAVECONFIG:
         saveconfig(c, cmd);

@@ -64,6 +64,10 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
 void core_recv_saved_record(struct hs_core *c, struct hs_item *item);
 uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev);
 
+/* reset.c */
+void core_cmd_reset(struct hs_core *c, const struct hs_cmd *cmd);
+void core_reset_step_end(struct hs_core *c);
+
 /* saves.c */
 void core_save(struct hs_core *c, bool is_command); /* at the end of a step */
 void core_save_failed(struct hs_core *c);

@@ -35,6 +35,7 @@ static void end_cluster_step(struct hs_core *c)
 static void end_fleet_step(struct hs_core *c)
 {
     core_fleet_step_end(c);
+    core_reset_step_end(c);
     core_mesh_start(c, false); /* after a reset, or with a new ID */
 }
 

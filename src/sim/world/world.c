@@ -183,7 +183,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             pubsub_missed(s, i, &a->missed);
             break;
         case HS_ACT_LEFT:
-            s->nodes[i].fleet.has_left = true;
+            s->nodes[i].fleet.has_left = s->nodes[i].fleet.is_leaving; /* a reset runs on */
             break;
         case HS_ACT_NOTE:
             act_note(s, i, a);

@@ -193,6 +193,13 @@ struct zone_link {
     uint8_t unlinked_n;   /* beats in a row in which one of those members had no link */
 };
 
+/* A CLUSTER RESET that waits for the member's leave (reset.c). */
+struct waiting_reset {
+    struct hs_cmd_reset cmd;
+    uint64_t token;
+    bool is_set;
+};
+
 struct fleet {
     bool is_port_tested; /* see hs_core_port_is_tested() */
     struct member *members;
@@ -221,6 +228,7 @@ struct fleet {
     struct list_wait list;
     struct restart restart;
     struct own_address address;
+    struct waiting_reset waiting_reset;
     uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 
     bool is_reset;   /* by CLUSTER RESET, and no leave has followed */

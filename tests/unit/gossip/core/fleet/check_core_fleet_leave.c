@@ -148,11 +148,44 @@ START_TEST(a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet)
 {
     start_with(2);
     command((struct hs_cmd){.type = HS_CMD_RESET});
+    RUN_UNTIL(script.replies[HS_CMD_OK] == 1);
     joins(3);
     run(KEEP_MS + BEAT_MS);
     ck_assert_uint_eq(peers[3].got[HS_MSG_PONG], 0);
     ck_assert(!view()->has_list);
     ck_assert_uint_eq(saved()->nodes_n, 1);
+}
+END_TEST
+
+enum sequel { IS_RELEASED, IS_IGNORED, LOSES_ITS_LINKS, IS_RESET_AGAIN, SEQUELS };
+
+START_TEST(a_reset_announces_a_leave_and_replies_once_whatever_follows)
+{
+    enum sequel sequel = (enum sequel)(_i % SEQUELS);
+    bool stops = _i >= SEQUELS;
+
+    start_with(1);
+    command((struct hs_cmd){.type = HS_CMD_RESET});
+    run(FLUSH_MS);
+    ck_assert(peers[SELF].life.has_left);
+    ck_assert_uint_eq(script.replies[HS_CMD_OK], 0);
+    if (stops)
+        leave(true);
+    if (sequel == IS_RELEASED)
+        status_arrives(SELF, HS_MESH_FAIL);
+    if (sequel == IS_RESET_AGAIN)
+        command((struct hs_cmd){.type = HS_CMD_RESET});
+    peers[1].host = sequel == LOSES_ITS_LINKS ? HOST_SILENT : HOST_ANSWERS;
+    if (sequel == LOSES_ITS_LINKS && is_up(peers[1].in))
+        closes(peers[1].in);
+    if (sequel == LOSES_ITS_LINKS && is_up(peers[1].out))
+        closes(peers[1].out);
+    RUN_UNTIL(view()->nodes_n == 1);
+    ck_assert_int_le(script.waited_ms, sequel == IS_RELEASED ? LINGER_MS : LEAVE_MS);
+    ck_assert(sequel != LOSES_ITS_LINKS || stops || script.waited_ms == 0);
+    run(LEAVE_MS);
+    ck_assert_uint_eq(script.replies[HS_CMD_OK], 1U + stops + (sequel == IS_RESET_AGAIN));
+    ck_assert_int_eq(view()->life, HS_LIFE_LEFT);
 }
 END_TEST
 
@@ -210,6 +243,8 @@ int main(void)
     tcase_add_loop_test(t, only_an_operator_brings_back_a_member_whose_process_is_not_stopping, 0,
                         sizeof(meets) / sizeof(meets[0]));
     tcase_add_test(t, a_stopping_process_answers_a_meet_without_returning);
+    tcase_add_loop_test(t, a_reset_announces_a_leave_and_replies_once_whatever_follows, 0,
+                        2 * SEQUELS);
     tcase_add_test(t, a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet);
     tcase_add_loop_test(t, a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s, 0,
                         2);
