@@ -3,7 +3,8 @@
 #
 #   kubectl patch statefulset redis-cluster --patch-file deploy/kubernetes/agent-sidecar.yaml
 #
-# Adapt the image, the server's port, the name of its data volume, the guards' service and the Secret.
+# Adapt the image, the server's port, the name of its data volume, the guards' service and the Secrets.
+# If the guards have no key, replace --cluster-key-file with --bus-allow, and remove the key's volume.
 spec:
   template:
     metadata:
@@ -28,6 +29,8 @@ spec:
             - "1"
             - --join
             - guard-nodes.default.svc.cluster.local:6379
+            - --cluster-key-file
+            - /etc/hearsay-keys/keys
             - --agent-for
             - "6379"
             - --agent-fence
@@ -55,6 +58,9 @@ spec:
             # folder hearsay-agent, keep that name.
             - {name: data, mountPath: /var/lib/hearsay, subPath: hearsay-agent.rdb}
             - {name: hearsay-auth, mountPath: /etc/hearsay-auth, readOnly: true}
+            - {name: hearsay-keys, mountPath: /etc/hearsay-keys, readOnly: true}
       volumes:
         - name: hearsay-auth
           secret: {secretName: guard-auth}
+        - name: hearsay-keys
+          secret: {secretName: guard-key, defaultMode: 0440}

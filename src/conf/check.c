@@ -257,18 +257,31 @@ static int check_fleet(const struct hs_conf *c, const struct complaint *to)
     return 0;
 }
 
-/* A member can enter DNS under any name, and reads every broadcast. --explain opens no port. */
+/* The directive that shows that all peers are hearsayd nodes, which can use a key. Or NULL. */
+static const char *excludes_servers(const struct hs_conf *c)
+{
+    if (hs_conf_is_fleet(c))
+        return "fleet";
+    if (hs_conf_is_outside(c))
+        return c->monitor_n > 0 ? "monitor" : "agent-for";
+    return c->cluster_name[0] != '\0' ? "cluster-name" : NULL;
+}
+
+/* Whoever joins reads every broadcast, and can enter a fleet's DNS, disrupt the guards' quorum or
+ * claim a slot. --explain opens no port. */
 static int check_bus_access(const struct hs_conf *c, const struct complaint *to)
 {
-    if (!hs_conf_is_fleet(c) || hs_conf_has_key(c) || c->tls_cluster || !c->bus_allow.automatic ||
+    const char *directive = excludes_servers(c);
+    if (directive == NULL || hs_conf_has_key(c) || c->tls_cluster || !c->bus_allow.automatic ||
         conf_binds_only_loopback(c) || (to->r != NULL && to->r->mode == HS_CONF_EXPLAIN))
         return 0;
-    return complain(to, "fleet",
-                    "fleet: without a key, any host that reaches bus port %u could join. Give all "
-                    "members a key from 'hearsayctl keygen' with 'cluster-key-file FILE'. Or name "
+    return complain(to, directive,
+                    "%s: without a key, any host that reaches bus port %u could join. Give all "
+                    "%s a key from 'hearsayctl keygen' with 'cluster-key-file FILE'. Or name "
                     "the networks that you trust: for all private networks, add the line "
                     "'bus-allow private', or the option --bus-allow private",
-                    hs_conf_bus_port(c));
+                    directive, hs_conf_bus_port(c),
+                    hs_conf_is_fleet(c) ? "members" : "hearsayd nodes");
 }
 
 static int check_consul(const struct hs_conf *c, const struct complaint *to)

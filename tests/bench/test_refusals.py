@@ -41,13 +41,13 @@ class Refusals(BenchCase):
                                ("host agent", "--agent-for", 6999, "--join", nobody),
                                ("configured to join", "--join", nobody)):
             with self.subTest(text):
-                self.refused(self.node(HEARSAYD, *options), text)
+                self.refused(self.node(HEARSAYD, *options, "--bus-allow", "private"), text)
 
     def test_answer_admits_a_member_guard_but_no_monitor(self):
         self.measure(self.node(HEARSAYD, "--guard", "observe").target, "--mode", "flood",
                      "--answer")
-        self.refused(self.node(HEARSAYD, "--guard", "observe", "--monitor", f"{THERE4}:6999"),
-                     "monitors", "--answer")
+        self.refused(self.node(HEARSAYD, "--guard", "observe", "--monitor", f"{THERE4}:6999",
+                               "--bus-allow", "private"), "monitors", "--answer")
 
     def test_the_bus_port_of_another_node(self):
         node, other = self.node(HEARSAYD), self.node(REDIS)

@@ -112,8 +112,8 @@ class Safety(lib.Case):
             with open(os.path.join(home, "nodes.conf"), "w", encoding="ascii") as f:
                 f.write(text)
             done = subprocess.run([HEARSAYD, "--dir", home, "--port", str(free_port()), "--monitor",
-                                   "127.0.0.1:3"], capture_output=True, text=True, timeout=JOIN_S,
-                                  check=False)
+                                   "127.0.0.1:3", "--bind", "127.0.0.1"], capture_output=True,
+                                  text=True, timeout=JOIN_S, check=False)
         self.assertEqual(done.returncode, 2, done.stderr)
         self.assertIn(f"CLUSTER FORGET {'a' * 40} on every server", done.stderr)
 

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 # test: group=waiting load=20 jobs=rest,asan-nightly,tsan-nightly
 """bus-allow and client-allow keep the hosts of other networks out."""
+import itertools
 import subprocess
 import tempfile
 import urllib.error
 
 import lib
+from lib import certs
 from lib.consul_case import CONSUL_PORT
 from lib.discovery_case import DNS_PORT, HTTP_PORT, WEB, DiscoveryCase, Member, get
 from lib.fleet_case import my_id, states
@@ -42,6 +44,29 @@ class BusAllow(Networks):
                                   capture_output=True, text=True, check=False, timeout=60)
             self.assertEqual((done.returncode, "'bus-allow private'" in done.stderr),
                              (code, code == 1), (more, done.stderr))
+
+    def test_each_node_that_can_use_a_key_says_whom_it_admits(self):
+        folder = self.directory()
+        (folder / "key").touch(0o600)
+        (folder / "key").write_bytes(subprocess.check_output([lib.CTL, "keygen"]))
+        authority = certs.Authority(folder / "authority")
+        crt, key = authority.sign("node")
+        tls = ("--tls-port", "7001", "--tls-cluster", "yes", "--tls-cert-file", crt,
+               "--tls-key-file", key, "--tls-ca-cert-file", authority.crt)
+        roles = {"fleet": ("--fleet", "prod"), "cluster-name": ("--cluster-name", "shop"),
+                 "monitor": ("--guard", "yes", "--monitor", "127.0.0.1:7000"),
+                 "agent-for": ("--agent-for", "7000"), "member guard": ("--guard", "yes"),
+                 "node among servers": ()}
+        choices = ((), ("--cluster-key-file", folder / "key"), tls, ("--bus-allow", "private"),
+                   ("--bus-allow", ""), ("--bind", "127.0.0.1"))
+        for (role, words), choice in itertools.product(roles.items(), choices):
+            done = subprocess.run(
+                [lib.HEARSAYD, "--dir", folder, *words, *choice, "--check-config"],
+                capture_output=True, text=True, check=False, timeout=60)
+            is_open = not choice and f"--{role}" in words
+            is_unusable = role == "member guard" and "--cluster-key-file" in choice
+            self.assertEqual((done.returncode, f"{role}: without a key" in done.stderr),
+                             (is_open or is_unusable, is_open), (role, choice, done.stderr))
 
     def test_a_running_member_cannot_drop_its_list(self):
         node = self.start(self.hosts("10.0.0.1")[0], "--bus-allow", OURS)

@@ -19,7 +19,7 @@ LIBRARIES = {"HS_FAILOVER": ["libnftnl"], "HS_DISCOVERY": ["libcurl", "libldns",
 class Plugins(lib.Case):
     def check(self, line):
         path = self.directory() / "a.conf"
-        path.write_text(f"dir {path.parent}\n{line}\n")
+        path.write_text(f"dir {path.parent}\n{line}\nbind 127.0.0.1\n")
         code, _, errors = run(path, "--check-config")
         return code, errors
 

@@ -80,13 +80,15 @@ lacks other 'protected-mode no'
 render observing -f $GUARDS
 has observing 'guard observe' 'monitor redis-cluster-headless' '- --guard-zone' 'replicas: 3' \
     'join hearsay-nodes.default.svc.cluster.local:6379' "labels['topology.kubernetes.io/zone']"
+has observing 'cluster-key-file /etc/hearsay-keys/keys' 'secretName: guard-key'
 lacks observing meet-peers
 
 # An unquoted yes or no is a boolean in YAML.
 render acting -f $GUARDS -f - <<<'guard: {mode: yes}'
 has acting 'guard yes'
 lacks acting "$(grep 'configMap:' "$WORK/observing.out")"
-render dashboard -f - <<<'guard: {mode: no, monitor: ["192.0.2.1:6379", "192.0.2.2:6379"]}'
+render dashboard --set busAllow=private -f - \
+    <<<'guard: {mode: no, monitor: ["192.0.2.1:6379", "192.0.2.2:6379"]}'
 has dashboard 'guard no' 'monitor 192.0.2.1:6379 192.0.2.2:6379'
 
 lacks observing hearsay-agent
@@ -94,15 +96,19 @@ render agents -f $GUARDS --set guard.agents=true
 has agents 'hearsay-agent: "true"'
 
 # The agent's patch must give a valid StatefulSet, and hearsayd must accept its arguments.
+HS_BUILD=$(realpath "$(dirname "${HEARSAYD:-build-package/hearsayd}")")
+export HS_BUILD
+(umask 077 && "$HS_BUILD/hearsayctl" keygen >"$WORK/keys")
 /usr/bin/python3 - deploy/kubernetes/agent-sidecar.yaml "${HEARSAYD:-build-package/hearsayd}" \
-    >"$WORK/sidecar.yaml" <<'PY'
+    "$WORK/keys" >"$WORK/sidecar.yaml" <<'PY'
 import subprocess
 import sys
 import yaml
 
 spec = yaml.safe_load(open(sys.argv[1], encoding="utf-8"))["spec"]
 pod = spec["template"]["spec"]
-stand_ins = {"/etc/hearsay-auth/auth.conf": "deploy/agent.conf", "/var/lib/hearsay": "."}
+stand_ins = {"/etc/hearsay-auth/auth.conf": "deploy/agent.conf", "/var/lib/hearsay": ".",
+             "/etc/hearsay-keys/keys": sys.argv[3]}
 arguments = [stand_ins.get(word, word) for word in pod["initContainers"][0]["args"]]
 subprocess.run([sys.argv[2], *arguments, "--check-config"], check=True, stdout=sys.stderr)
 mounts = {mount["mountPath"]: mount["name"] for mount in pod["initContainers"][0]["volumeMounts"]}
@@ -198,8 +204,6 @@ render open --set anonymousAdmin=true
 has open 'protected-mode no' '# WARNING'
 lacks open 'user default'
 tests/deploy/chart_rules.py "$WORK" "${HEARSAYD:-build-package/hearsayd}"
-HS_BUILD=$(realpath "$(dirname "${HEARSAYD:-build-package/hearsayd}")")
-export HS_BUILD
 tests/deploy/chart_notes.py
 tests/deploy/chart_access.py
 
@@ -211,6 +215,9 @@ refuses 'Use true or false' --set anonymousPubSub=maybe
 refuses 'Use private, any or' --set clientAllow=auto
 for value in auto AUTO '' null; do
     refuses ' --set busAllow=private' --set "fleet.name=prod,busAllow=$value"
+done
+for value in guard.monitor=192.0.2.1:6379 'extraConfig=cluster-name shop'; do
+    refuses ' --set busAllow=private' --set "$value"
 done
 refuses 'needs authSecret' -f $GUARDS --set guard.agents=true,authSecret=
 refuses 'needs fleet.name and fleet.keySecret' -f $NODES --set fleet.keySecret=,busAllow=private
@@ -229,7 +236,6 @@ for change in 's/periodSeconds: 5/periodSeconds: often/' \
 done
 
 # hearsayd must accept each configuration. The zone is empty where pods have no zone label.
-(umask 077 && "$HS_BUILD/hearsayctl" keygen >"$WORK/keys")
 for out in "$WORK"/*.out; do
     /usr/bin/python3 - "$out" >"$out.conf" <<'PY'
 import sys

@@ -193,12 +193,16 @@ an_agent_runs() {
     local conf=/etc/hearsay/agent.conf
     cp $conf /tmp/agent.conf
     printf 'join 127.0.0.1:7379\nagent-for 6390\nagent-fence nftables\n' >>$conf
+    claim "an agent without a key is refused" not hearsayd $conf --check-config
+    hearsayctl keygen | install -m 640 -g hearsay /dev/stdin /etc/hearsay/guards.key
+    sed -i 's/^# cluster-key-file/cluster-key-file/' $conf
     claim "the agent starts with a fence" systemctl start hearsayd@agent
     claim "it has CAP_NET_ADMIN and no other capability" agent_has_only_net_admin
     claim "its table exists" within 60 sh -c 'nft list tables | grep -q hearsay'
     claim "it stops cleanly" systemctl stop hearsayd@agent
     claim "and removes its table" not sh -c 'nft list tables | grep hearsay'
     cat /tmp/agent.conf >$conf
+    rm /etc/hearsay/guards.key
 }
 
 a_fleet_member_runs() {

@@ -53,9 +53,10 @@ for ip in 10.0.0.{1..6}; do
 done
 redis-cli --cluster create 10.0.0.{1..6}:6379 --cluster-replicas 1 --cluster-yes
 export REDISCLI_AUTH=GUARDS_PASSWORD
+(umask 077; hearsayctl keygen > guards.key)
 for i in 1 2 3; do
   ip address replace 10.0.1.$i/32 dev lo; mkdir $i
-  sed "s/^guard-zone a/guard-zone $i/" guard.conf > $i/guard.conf
+  sed "s/^guard-zone a/guard-zone $i/; s,/etc/hearsay,$PWD," guard.conf > $i/guard.conf
   hearsayd $i/guard.conf --bind 10.0.1.$i --bind-source-addr 10.0.1.$i --dir $i --pidfile pid \\
       --daemonize yes
 done
@@ -64,6 +65,7 @@ until [[ $($check | grep BAD) =~ ^[^$'\\n']*observe[^$'\\n']*$ ]]; do sleep 0.2;
 sed -i 's/^guard observe/guard yes/' [123]/guard.conf
 kill -HUP $(cat [123]/pid)
 until $check; do sleep 0.2; done
+hearsayctl -h 10.0.1.1 -p 7379 keys --expect guards.key
 kill $(cat [123]/pid) $(jobs -p)
 """.replace("SERVER ", f"{lib.REDIS} ")
 

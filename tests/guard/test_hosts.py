@@ -5,6 +5,7 @@ master. Loopback would hide what only strangers are refused, and addresses that 
 right where they were found.
 
 Each host is a network namespace of its own, on a bridge of the test's."""
+import subprocess
 import typing
 
 import lib
@@ -14,8 +15,9 @@ from lib.network import Host, Switch
 
 SHARDS = 3
 PORT = 6379
-# As README.md and docs/guides/failover-guards.md have it, but for the zone.
-COMMAND = {"monitor": "--monitor 10.0.0.1:6379 --join 10.0.0.101 10.0.0.102 10.0.0.103",
+# As docs/guides/failover-guards.md has it, but for the zone.
+COMMAND = {"monitor": "--monitor 10.0.0.1:6379 --join 10.0.0.101 10.0.0.102 10.0.0.103 "
+                      "--cluster-key-file guards.key",
            "member": "--join 10.0.0.1:6379"}[guarded.MODE] + " --guard yes --guard-zone"
 
 
@@ -34,8 +36,10 @@ class FarServer(HostedRedis):
 class FarGuard(process.Hearsay):
     """Started by the command alone, and asked where it runs: it is in protected mode."""
 
-    def __init__(self, index: int, host: Host) -> None:
+    def __init__(self, index: int, host: Host, key: bytes) -> None:
         super().__init__(f"g{index}", 15000, port=PORT)
+        (self.dir / "guards.key").touch(0o600)
+        (self.dir / "guards.key").write_bytes(key)
         self.place, self.inside = host, host.inside
         self.zone = "abc"[index]
 
@@ -59,7 +63,8 @@ class Hosts(InteropCase):
     def test_guards_on_hosts_of_their_own_replace_a_dead_master(self) -> None:
         switch = self.enterContext(Switch())
         servers = [FarServer(i, switch.host()) for i in range(2 * SHARDS)]
-        guards = [FarGuard(i, switch.host(f"10.0.0.{i + 101}")) for i in range(3)]
+        key = subprocess.check_output([lib.CTL, "keygen"])
+        guards = [FarGuard(i, switch.host(f"10.0.0.{i + 101}"), key) for i in range(3)]
         switch.attach("10.0.0.254")
         self.owned_nodes += [*servers, *guards]
         members = [formed.Member(s.address, s.shard) for s in servers]

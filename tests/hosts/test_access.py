@@ -2,6 +2,7 @@
 # test: group=waiting load=45 jobs=rest,asan-nightly
 """Leases work with a password, in protected mode, and on nodes that are guard and agent at once."""
 import socket
+import subprocess
 
 import failures
 import lib
@@ -73,9 +74,13 @@ class Access(Case):
     def test_three_hosts_that_each_run_one_node_as_guard_and_agent(self):
         cluster = Lab(self, packed=True)
         join = " ".join(lab.endpoint(a.place, a.port) for a in cluster.agents)
+        key = cluster.agents[0].dir / "guards.key"
+        key.touch(0o600)
+        key.write_bytes(subprocess.check_output([lib.CTL, "keygen"]))
         for guard, agent in zip(cluster.guards, cluster.agents):
             agent.conf |= {name: guard.conf[name] for name in ("guard", "guard-zone", "monitor")}
-            agent.conf |= {"join": join, "requirepass": "secret"}
+            agent.conf |= {"join": join, "requirepass": "secret", "cluster-key-file": key,
+                           "bus-allow": "auto"}
             cluster.nodes.remove(guard)
             self.owned_nodes.append(guard)  # it never starts
         cluster.guards = cluster.agents

@@ -225,15 +225,17 @@ deploy_ansible() {
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/hearsay.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=127.0.0.1 -e '{"hearsay_join": []}' \
         -e '{"hearsay_password": "two words", "hearsay_extra": ["loglevel verbose"]}' \
-        -e '{"hearsay_monitor": ["192.0.2.1:6379", "192.0.2.2:6379"]}' \
+        -e '{"hearsay_monitor": ["192.0.2.1:6379", "192.0.2.2:6379"]}' -e hearsay_keys=k \
         -e '{"hearsay_port": 7379, "hearsay_agent_for": [6379, 6380], "hearsay_agent_fence": true}'
     grep -qx 'agent-for 6379 6380' $dir/hearsay.conf
     grep -qx 'agent-fence nftables' $dir/hearsay.conf
     grep -qx 'monitor 192.0.2.1:6379 192.0.2.2:6379' $dir/hearsay.conf
     grep -qx 'include /etc/hearsay/login.conf' $dir/hearsay.conf
     grep -qx 'loglevel verbose' $dir/hearsay.conf
+    grep -qx 'cluster-key-file /etc/hearsay/guards.key' $dir/hearsay.conf
+    (umask 077 && $PACKAGE_DIR/hearsayctl keygen >$dir/fleet.key)
     sed 's/^include .*/requirepass stand-in/' $dir/hearsay.conf |
-        $PACKAGE_DIR/hearsayd - --check-config
+        $PACKAGE_DIR/hearsayd - --cluster-key-file "$ROOT/$dir/fleet.key" --check-config
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/fleet.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
@@ -253,7 +255,6 @@ deploy_ansible() {
     echo t >$dir/consul.token
     # The same directives, from the role and from the comments of the packaged file.
     sed -E 's/^# ((consul|dns)-)/\1/' deploy/fleet.conf >$dir/packaged.conf
-    (umask 077 && $PACKAGE_DIR/hearsayctl keygen >$dir/fleet.key)
     for file in consul packaged; do
         $PACKAGE_DIR/hearsayd $dir/$file.conf --consul-token-file "$ROOT/$dir/consul.token" \
             --consul-service-dir "$ROOT/$dir/consul.d" --cluster-key-file "$ROOT/$dir/fleet.key" \

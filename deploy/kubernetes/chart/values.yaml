@@ -42,7 +42,8 @@ maxclients: 1000
 reactors: 1
 # The networks of all other nodes, as a list or separated by spaces: CIDR ranges or `private`. A node
 # has no bus link to or from another address, even with a key. "auto" accepts any address with a
-# key, and otherwise private networks. A fleet without a key must name its networks.
+# key, and otherwise private networks. Without a key, a fleet, guards with guard.monitor and nodes
+# with a cluster-name must name their networks.
 busAllow: auto
 # The networks that the client, DNS, Consul and metrics ports serve, besides loopback: CIDR ranges,
 # `private` or `any`. `private` covers neither public IPv6 addresses nor 240.0.0.0/4, which some
@@ -59,8 +60,8 @@ requireZoneSpread: false
 # A fleet instead of a cluster with slots: see values-fleet.yaml.
 fleet:
   name: ""
-  # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, a fleet needs
-  # busAllow, and the NetworkPolicy admits only pods with the label hearsay-fleet: NAME.
+  # Name of a Secret whose key `keys` is the cluster-key-file, also for guards and slots. Without a key,
+  # a fleet needs busAllow, and the NetworkPolicy admits only pods with the label hearsay-fleet: NAME.
   keySecret: ""
   # Adding, removing or replacing keySecret splits a running release until all pods have restarted.
   # Such an upgrade needs the new name here too, or "none".
@@ -126,9 +127,10 @@ guard:
   # observe: report what the guards would do. yes: promote replicas. no: dashboard only.
   mode: observe
   # Seed addresses (HOST:PORT) of the cluster to monitor, as a list or separated by spaces.
+  # The guards then need fleet.keySecret or busAllow.
   monitor: ""
   # Seed addresses for guards that become members of the cluster. Prefer monitor: some clients
-  # and operators treat every member as a server.
+  # and operators treat every member as a server. Such guards cannot use fleet.keySecret.
   join: ""
   # The source of each guard's guard-zone. zone: the pod label topology.kubernetes.io/zone, which
   # Kubernetes 1.35 and later copy from the host. host: the host's name.

@@ -149,7 +149,8 @@ scenario_access() {
     [ "$(token old)" = "$password" ] || fail "the password has changed"
     helm install guards "${old[@]}" --set guard.monitor=127.0.0.1:1,anonymousAdmin=true
     refused 'anonymousAdmin=true' helm upgrade guards "$CHART" --set guard.monitor=127.0.0.1:1
-    upgrade_to open guards --set guard.monitor=127.0.0.1:1,anonymousAdmin=true,clientAllow=private
+    upgrade_to open guards --set guard.monitor=127.0.0.1:1,anonymousAdmin=true \
+        --set clientAllow=private,busAllow=private
     helm install own "${old[@]}" --set 'extraConfig=requirepass chosen'
     refused 'add: --set clientAllow=any[[:space:]]+To' \
         helm upgrade own "$CHART" --reset-then-reuse-values

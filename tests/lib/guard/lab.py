@@ -38,7 +38,8 @@ class LabHearsayd(guarded.Guard):
 
     def __init__(self, name, place, conf):
         process.Hearsay.__init__(self, name, TIMEOUT_MS, port=HEARSAY_PORT, conf={
-            "bind": place.address, "protected-mode": "no", "loglevel": "notice", **conf})
+            "bind": place.address, "protected-mode": "no", "loglevel": "notice",
+            "bus-allow": "private", **conf})
         self.place, self.host, self.inside = place, place.address, place.inside
 
     def client(self):

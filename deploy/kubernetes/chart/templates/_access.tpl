@@ -90,8 +90,9 @@ suffices. Each row has a reason, the setting that keeps the access, and the safe
 {{- end -}}
 {{- end -}}
 
-{{- if and (.Values.fleet).name (not (.Values.fleet).keySecret) (not (include "hearsay.busAllow" .)) (not (regexMatch "(?im)^\\s*(bus-allow|cluster-key-file|tls-cluster)\\s" $extra)) -}}
-{{- $rows = append $rows (list "A fleet without fleet.keySecret needs busAllow, because any host that reaches its bus port can join. Name the networks that you trust, or create a key; see docs/guides/kubernetes.md." "busAllow=private" "busAllow=POD_NETWORK") -}}
+{{- $canUseKey := or (.Values.fleet).name .Values.guard.monitor (regexMatch "(?im)^\\s*(monitor|agent-for|cluster-name)\\s" $extra) -}}
+{{- if and $canUseKey (not (.Values.fleet).keySecret) (not (include "hearsay.busAllow" .)) (not (regexMatch "(?im)^\\s*(bus-allow|cluster-key-file|tls-cluster)\\s" $extra)) -}}
+{{- $rows = append $rows (list (print (ternary "This release" "A fleet" (empty (.Values.fleet).name)) " without fleet.keySecret needs busAllow, because any host that reaches its bus port can join. Name the networks that you trust, or create a key; see docs/guides/kubernetes.md.") "busAllow=private" "busAllow=POD_NETWORK") -}}
 {{- end -}}
 
 {{- if $rows -}}

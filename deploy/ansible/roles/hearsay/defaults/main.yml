@@ -13,7 +13,8 @@ hearsay_port: "{{ 7380 if hearsay_instance == 'fleet' else 6379 }}"
 hearsay_address: "{{ ansible_host | default(inventory_hostname) }}"
 # The name of a fleet. Empty: the hosts form a cluster with slots.
 hearsay_fleet: ""
-# The text of the key file, from `hearsayctl keygen`; keep it in a vault. A fleet needs a key.
+# The text of the key file, from `hearsayctl keygen`; keep it in a vault. A fleet needs a key. Guards
+# and agents need a key too, unless they have hearsay_bus_allow or tls-cluster.
 hearsay_keys: "{{ lookup('file', hearsay_key_file | expanduser | realpath) if hearsay_key_file else '' }}"
 # Instead, the path of the key file on this machine. ansible-vault may have encrypted the file.
 hearsay_key_file: ""
@@ -62,7 +63,8 @@ hearsay_nodes_max: 0
 # Keep the password in a vault. Empty: only clients of the host itself are answered.
 hearsay_password: ""
 # The networks of all other nodes: a node has no bus link to or from another address. auto accepts
-# any address with a key or TLS, and otherwise private networks.
+# any address with a key or TLS. Without either, auto accepts private networks, and guards, agents and
+# nodes with a cluster-name refuse auto.
 hearsay_bus_allow: auto
 # More lines for hearsay.conf.
 hearsay_extra: []

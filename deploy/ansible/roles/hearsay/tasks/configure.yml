@@ -1,7 +1,7 @@
 - name: The keys are in place
   ansible.builtin.copy:
     content: "{{ hearsay_keys }}\n"
-    dest: /etc/hearsay/fleet.key
+    dest: "{{ hearsay_installed_keys }}"
     owner: root
     group: hearsay
     mode: "0640"

@@ -1,6 +1,6 @@
 - name: Every member has these keys, or else finish this step of the rotation before the next step
   ansible.builtin.shell: >-
-    {{ hearsay_ctl }} -p {{ hearsay_port }} keys --expect /etc/hearsay/fleet.key
+    {{ hearsay_ctl }} -p {{ hearsay_port }} keys --expect {{ hearsay_installed_keys }}
   environment: "{{ hearsay_client_env }}"
   register: hearsay_loaded
   until: hearsay_loaded.rc == 0
@@ -10,5 +10,5 @@
   run_once: true
 
 - name: Record that all members have these keys
-  ansible.builtin.shell: umask 077; sha256sum /etc/hearsay/fleet.key >{{ hearsay_agreed_keys_file }}
+  ansible.builtin.shell: umask 077; sha256sum {{ hearsay_installed_keys }} >{{ hearsay_agreed_keys_file }}
   changed_when: false

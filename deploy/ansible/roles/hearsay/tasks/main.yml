@@ -5,6 +5,17 @@
     quiet: true
   when: hearsay_fleet | length > 0
 
+- name: Guards and agents have a key, or name the networks that may join them
+  ansible.builtin.assert:
+    that: >-
+      hearsay_keys | length > 0 or hearsay_bus_allow | lower != 'auto'
+      or hearsay_extra | select('match', '(?i) *(bus-allow|cluster-key-file|tls-cluster) ') | list | length > 0
+    fail_msg: >-
+      Guards and agents need hearsay_key_file or hearsay_keys. Create a key with `hearsayctl keygen`.
+      To keep running guards and agents without a key, set hearsay_bus_allow=private, or their networks.
+    quiet: true
+  when: hearsay_is_guard_or_agent | bool
+
 # Ansible ends the value of -e NAME=VALUE at the first white space, and keeps the rest here.
 - name: The command line has lost no key
   ansible.builtin.assert:

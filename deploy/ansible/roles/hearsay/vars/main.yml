@@ -51,5 +51,8 @@ hearsay_seed_addresses: >-
 hearsay_unverified_file: /var/lib/hearsay-role-unverified
 hearsay_was_healthy: "{{ 'healthy' in hearsay_member_before.stdout_lines | default([]) }}"
 hearsay_passed_before: "{{ (hearsay_member_before.stdout | default('')).split()[1:] }}"
+hearsay_is_guard_or_agent: "{{ hearsay_monitor | length > 0 or hearsay_agent_for | length > 0 }}"
+# A host can run a fleet member beside its guard or agent, with another key.
+hearsay_installed_keys: "/etc/hearsay/{{ 'guards' if hearsay_is_guard_or_agent | bool else 'fleet' }}.key"
 # The checksum of the last key file that all members were seen to have.
-hearsay_agreed_keys_file: /var/lib/hearsay-role-keys.sha256
+hearsay_agreed_keys_file: "/var/lib/hearsay-role-{{ 'guards-' if hearsay_is_guard_or_agent | bool else '' }}keys.sha256"
