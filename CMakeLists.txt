@@ -90,7 +90,7 @@ hs_module(gossip/core HEADERS core core_action core_cmd core_event core_asks cor
           core_diagnosis core_load
           USES base wire topo definitions prefilter)
 hs_module(gossip/topo_builder USES base wire topo definitions catalog core)
-hs_module(gossip/asks USES base wire core)
+hs_module(gossip/asks HEADERS asks counts USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/link_facts USES base wire topo)

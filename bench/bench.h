@@ -204,8 +204,9 @@ enum out_kind { OUT_GOSSIP, OUT_HEARTBEAT, OUT_RECORDS, OUT_TREE };
 
 /* A peer's place in the target's broadcast trees: always a leaf below the target. */
 struct leaf {
-    struct hs_announcement streams[2]; /* messages, and tickets; the key is 0 until announced */
-    uint32_t received;                 /* bytes of runs that are not acknowledged yet */
+    struct hs_announcement
+        streams[3];    /* messages, tickets and counts; the key is 0 until announced */
+    uint32_t received; /* bytes of runs that are not acknowledged yet */
     uint8_t frames[OUT_MAX][HS_TREE_HDR_LEN + HS_ANNOUNCEMENT_MAX]; /* by place in conn.out */
 };
 

@@ -42,8 +42,8 @@ struct tree_peer {
     struct link *link; /* on which the peer sends, or NULL */
     bool has_paths;    /* the target has sent HS_TREE_READS_PATHS */
     bool owes_reset, owes_digest, is_urgent;
-    uint32_t in_flight, received;   /* bytes of runs that are not acknowledged yet */
-    struct hs_ask_id target_stream; /* the next message of the target's own clients */
+    uint32_t in_flight, received;       /* bytes of runs that are not acknowledged yet */
+    struct hs_ask_id target_streams[2]; /* the next message and the next count of the target */
     uint32_t frame_len;
     uint8_t frame[TREE_FRAME_BYTES]; /* the pending announcements */
 };

@@ -119,12 +119,18 @@ static void announce(struct fleet *f, struct tree_peer *p, uint32_t ix)
 }
 
 /* A brief announcement with a position needs no reply, because no peer has a second source. */
+/* Whether the stream has the messages or the counts of the target's own clients. */
+static bool is_targets(const struct fleet *f, uint64_t key)
+{
+    return key == f->roster.target.key || key == f->roster.target.key + HS_TREE_COUNTS_STEP;
+}
+
 static void read_announcement(struct fleet *f, struct tree_peer *p, const struct hs_announcement *a)
 {
     const struct streams *streams = &f->tree->streams;
     uint32_t ix = streams_find(streams, a->key);
 
-    if (a->key == f->roster.target.key)
+    if (is_targets(f, a->key))
         asks_read_announcement(f, p, a);
     if (ix == HS_NIL)
         return; /* a digest, or the target's own stream */
@@ -169,7 +175,7 @@ void tree_receive(struct fleet *f, struct link *l, const struct hs_view *v)
     struct hs_run run;
 
     hs_wire_run(v, &run);
-    (run.key == f->roster.target.key ? asks_read_run : child_read_run)(f, p, v);
+    (is_targets(f, run.key) ? asks_read_run : child_read_run)(f, p, v);
     p->received += v->len + HS_RUN_COST;
     p->is_urgent = p->is_urgent || p->received >= ACK_BYTES;
 }

@@ -74,9 +74,14 @@ static void publish(struct worker *w, const struct hs_view *v)
     }
 }
 
+enum { LEAF_MESSAGES, LEAF_TICKETS, LEAF_COUNTS }; /* places in leaf.streams */
+
 static void read_announcement(struct worker *w, struct conn *c, const struct hs_announcement *a)
 {
-    struct hs_announcement *own = &c->leaf->streams[(a->flags & HS_TREE_TICKETS) != 0];
+    struct hs_announcement *own =
+        &c->leaf->streams[(a->flags & HS_TREE_TICKETS) != 0    ? LEAF_TICKETS
+                          : hs_tree_has_counts(a->incarnation) ? LEAF_COUNTS
+                                                               : LEAF_MESSAGES];
     bool is_new = own->key == 0;
 
     if (is_new)
@@ -112,18 +117,21 @@ static void relayed(struct worker *w, struct conn *c, const struct hs_view *v)
     struct hs_run r;
 
     hs_wire_run(v, &r);
-    bool has_tickets = c->leaf != NULL && r.key == c->leaf->streams[true].key;
+    bool has_tickets = c->leaf != NULL && r.key == c->leaf->streams[LEAF_TICKETS].key;
+    int kind = has_tickets                         ? LEAF_TICKETS
+               : hs_tree_has_counts(r.incarnation) ? LEAF_COUNTS
+                                                   : LEAF_MESSAGES;
 
-    if (c->leaf == NULL || r.key != c->leaf->streams[has_tickets].key) {
+    if (c->leaf == NULL || r.key != c->leaf->streams[kind].key) {
         fault(w, BAD_PUBLISH, "a run of messages that the peer did not ask for");
         return;
     }
-    if (!has_tickets)
+    if (kind == LEAF_MESSAGES)
         publish(w, v);
-    c->leaf->streams[has_tickets].next = r.first + r.messages_n;
+    c->leaf->streams[kind].next = r.first + r.messages_n;
     c->leaf->received += v->len + HS_RUN_COST;
     if (r.is_marked)
-        conn_send_leaf(w, c, &c->leaf->streams[has_tickets]);
+        conn_send_leaf(w, c, &c->leaf->streams[kind]);
 }
 
 static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v)

@@ -25,21 +25,20 @@
  * Errors:  without memory, a member stays silent and is named as missing. It is never miscounted.
  * Memory:  this member's asks and other members' asks have separate limits, and each group has
  *          HS_ASKS_BYTES_MAX for replies. An open ask also takes 1 byte per member, or 9 with
- *          replies, which does not count towards that limit.
+ *          replies, which does not count towards that limit. So does the ask of a count. Counts
+ *          never take the places of other asks, and the caller limits its own counts.
  */
 #ifndef HEARSAY_ASKS_H
 #define HEARSAY_ASKS_H
 
 #include "hearsay/core.h"
+#include "hearsay/counts.h"
 
 enum {
     HS_ASK_TIMEOUT_MS = 5000,
     HS_ASK_TIMEOUT_MS_MAX = 60000, /* the time for which the trees repair a message */
-    /* A member's first count also builds its tree, which takes several round trips between zones.
-     * Socket.IO counts before each request, and allows that 5 s. */
-    HS_ASK_COUNT_TIMEOUT_MS = 3000,
-    HS_ASKS_OPEN_MAX = 1024, /* of this member's clients; a further ask is refused */
-    HS_ASKS_KEPT_MAX = 4096, /* of other members; the oldest ask is dropped */
+    HS_ASKS_OPEN_MAX = 1024,       /* of this member's clients; a further ask is refused */
+    HS_ASKS_KEPT_MAX = 4096,       /* of other members, and as many counts; the oldest is dropped */
     HS_ASKS_BYTES_MAX = 64 << 20,
     HS_ASKS_ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the kept asks' replies */
     HS_ASK_LINGER_MS = 1000, /* the ask of a half-closed client lasts this long in a full table */
@@ -108,6 +107,8 @@ struct hs_asks_conf {
     bool (*is_abandoned)(const void *tag, bool is_full);
     /* The size of the results that the caller still holds. They count as replies. May be NULL. */
     const size_t *held_bytes;
+    /* Replaces `finish` for the ask of a count. May be NULL if this member never counts. */
+    void (*finish_count)(void *ctx, void *tag, const struct hs_count_cover *cover);
 };
 
 struct hs_asks;
@@ -118,7 +119,7 @@ void hs_asks_destroy(struct hs_asks *a);
 const struct hs_asks_counts *hs_asks_counts(const struct hs_asks *a);
 const char *hs_ask_reason_name(enum hs_ask_reason reason);
 
-/* Whether hs_asks_start() may follow. */
+/* Whether hs_asks_start() may follow for an ask that is no count. */
 bool hs_asks_have_room(const struct hs_asks *a);
 /* Call right after the step of a command that has `ask` set. `finish` gets the tag exactly once.
  * Returns the ID for hs_asks_handed(). */

@@ -12,13 +12,15 @@ struct hs_ask_member {
     struct hs_node_id id;
     uint32_t process;          /* 0 if unknown */
     enum hs_presence presence; /* a suspected member is up */
-    bool is_suspected;         /* the journal of changes does not cover this */
-    bool lacks_asks;           /* the member is known to be Redis or Valkey */
-    bool is_restarting;        /* the member is up, but its process has announced its end */
+    bool is_doubted;    /* up, but not `ok` in the member list; the journal does not cover this */
+    bool lacks_asks;    /* the member is known to be Redis or Valkey */
+    bool is_restarting; /* the member is up, but its process has announced its end */
 };
 
 /* False while a fleet member's short list would make an ask look complete. */
 bool hs_core_knows_audience(const struct hs_core *c);
+/* Whether a starting fleet member has had no other member's list, and is not yet cut off. */
+bool hs_core_expects_audience(const struct hs_core *c);
 /* No member has this index or a higher index. */
 hs_ix hs_core_members_end(const struct hs_core *c);
 /* An index without a member has left. *name may be "", and is valid until the next step. */
@@ -32,8 +34,8 @@ struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct h
 /* The key and the process of this node. */
 struct hs_ask_item hs_core_own_item(const struct hs_core *c);
 
-/* The last message that this node has published; all zeros if no tree has carried the message. */
-struct hs_ask_id hs_core_last_message(const struct hs_core *c);
+/* The last message or count that this node has published; all zeros if no tree has carried it. */
+struct hs_ask_id hs_core_last_message(const struct hs_core *c, bool is_count);
 /* The present incarnation of a message of this node. A stream can be renamed before it is sent. */
 uint64_t hs_core_own_incarnation(const struct hs_core *c, const struct hs_ask_id *id);
 /* Whether this node has delivered the message, or never will. */

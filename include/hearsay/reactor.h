@@ -50,7 +50,9 @@ struct hs_chunk {
 struct hs_receivers {
     struct hs_request *of;
     uint32_t n;
-    bool lacked_list;                 /* owner only: the ask started without the member list */
+    bool has_count;                   /* `n` is the result of a count */
+    bool is_taken;                    /* owner only: the count has begun */
+    bool ends_command;                /* session only: the last channel of a PUBSUB NUMSUB */
     struct hs_ask_result *result;     /* with cmd.ask, instead of n. The session frees the result */
     struct hs_receivers *next_sharer; /* owner only: another count that gets this result in n */
 };

@@ -26,6 +26,7 @@ struct hs_ask_id {
 struct hs_ask_mark {
     uint16_t timeout_ms; /* 0: the run is no ask */
     bool wants_replies;
+    bool is_count; /* follows from the run's stream (counts.h) */
 };
 
 struct hs_ask_header {

@@ -62,6 +62,21 @@ enum {
     HS_TREE_FINGERPRINT = HS_TREE_BRIEF | HS_TREE_TICKETS,
 };
 
+/* A member's counts have a stream of their own, so that their loss is no loss of messages. The
+ * stream's incarnations lie in a range that no clock reaches. */
+#define HS_TREE_COUNTS_SPAN ((uint64_t)1 << 59)
+#define HS_TREE_COUNTS_BASE (5 * HS_TREE_COUNTS_SPAN)
+
+static inline bool hs_tree_has_counts(uint64_t incarnation)
+{
+    return incarnation - incarnation % HS_TREE_COUNTS_SPAN == HS_TREE_COUNTS_BASE;
+}
+
+/* A member's key plus this number is the key of its counts. That key lies one step behind the
+ * member on the first ring (hs_wire_ring_distance()), so a node that takes it for a member's key
+ * still finds the right gates. */
+#define HS_TREE_COUNTS_STEP UINT64_C(0xf1de83e19937733d)
+
 struct hs_run {
     uint64_t key, incarnation, first;
     uint64_t stable; /* a position that every member has reached; 0 if unknown or far behind */

@@ -11,7 +11,7 @@ import subprocess
 import lib
 from lib import CTL, resp
 from lib.daemon import Node
-from lib.fleet_case import FleetCase, ctl, join, states
+from lib.fleet_case import FleetCase, counter, ctl, join, states
 
 LONG_MS = 30000
 
@@ -50,6 +50,11 @@ class Fleet(AskCase):
 
     def ask(self, *words):
         return result(self.nodes[0].call("HEARSAY", "ASK", *words))
+
+    def asks_n(self):
+        """The first member's asks so far. A change makes the member renew its counters."""
+        self.nodes[0].call("CONFIG", "SET", "pubsub-count-scope", "fleet")
+        return counter(self.nodes[0], "owner_asks")
 
     def test_an_ask_keeps_its_place_among_published_messages(self):
         inboxes = [self.subscribe(node, "order") for node in self.nodes[:2] * 2]
@@ -152,9 +157,43 @@ class Fleet(AskCase):
         self.assertEqual(node.call(*words), ["room", 4, "none", 0])
         self.assertEqual(node.call("PUBSUB", "NUMSUB"), [])
         self.assertEqual(node.call("PUBSUB", "NUMSUB", *["room"] * 1100), ["room", 4] * 1100)
-        self.assertEqual(node.call("PUBSUB", "NUMSUB", "room", "x" * 2**20)[1::2], [4, 0])
+        self.assertIn("cannot be counted", node.call("PUBSUB", "NUMSUB", "room", "x" * 2**20))
+        self.assertEqual(node.call("PUBSUB", "NUMSUB", "x" * 10**6, "y" * 10**6, "room")[1::2],
+                         [0, 0, 4])
         node.call("PUBLISH", "first", "m")
         self.assertEqual(inbox.read()[2], "first")
+
+    def test_pipelined_counts_share_asks_also_between_messages(self):
+        for node in self.nodes[1:3]:
+            self.subscribe(node, "shared")
+        client = self.enterContext(self.nodes[0].client())
+        count = resp.encode("PUBSUB", "NUMSUB", "shared")
+        other = resp.encode("PUBSUB", "NUMSUB", "none", "shared")
+        asks_n = self.asks_n()
+        client.send((count + other + resp.encode("PUBLISH", "c", "m")) * 100)
+        self.assertEqual([client.read() for _ in range(300)],
+                         [["shared", 2], ["none", 0, "shared", 2], 0] * 100)
+        self.assertLess(self.asks_n() - asks_n, 10)
+        self.subscribe(self.nodes[3], "shared")
+        self.assertEqual(client.call("PUBSUB", "NUMSUB", "shared"), ["shared", 3])
+        client.call("HELLO", 3)
+        client.send(count + resp.encode("SUBSCRIBE", "shared") + count)
+        self.assertEqual([client.read()[-1] for _ in range(3)], [3, 1, 4])
+
+    def test_a_count_waits_for_a_stalled_member_and_leaves_asks_their_places(self):
+        names = [f"room{i}" for i in range(1500)]
+        self.subscribe(self.nodes[4], names[0], names[-1])
+        client = self.enterContext(self.nodes[0].client())
+        asks_n = self.asks_n()
+        self.nodes[4].pause()
+        try:
+            client.send(resp.encode("PUBSUB", "NUMSUB", *names))
+            self.wait(lambda: self.asks_n() >= asks_n + 1024)
+            self.assertEqual(self.ask("c", "m", "TIMEOUT", 50)["members"], 5)
+            self.wait(lambda: self.asks_n() > asks_n + 1025, 20)
+        finally:
+            self.nodes[4].resume()
+        self.assertEqual(client.read()[1::2], [1] + [0] * 1498 + [1])
 
     def answer(self, node, channel, *program):
         process = self.spawn(CTL, "-p", node.port, "answer", channel, "--", *program,
@@ -209,13 +248,15 @@ class Changes(AskCase):
         self.assertIn("does not have the cluster's member list",
                       node.call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 100))
         self.subscribe(node, "c")
-        self.assertEqual(node.call("PUBSUB", "NUMSUB", "c"), ["c", 1])
-        self.wait(lambda: "owner_counts_incomplete:1" in node.call("INFO", "hearsay"))
+        counting = self.enterContext(node.client())
+        counting.send(resp.encode("PUBSUB", "NUMSUB", "c"))
         seed = self.node("--fleet", "asks").start()
+        self.subscribe(seed, "c")
         asker = self.begin(node, "c", "m", "TIMEOUT", LONG_MS)
         self.assertEqual(node.call("PUBLISH", "c", "m"), 1)
         seed.call("CLUSTER", "MEET", "127.0.0.1", node.port)
         self.assertEqual(result(asker.read())["confirmed"], 2)
+        self.assertEqual(counting.read(), ["c", 2])
 
     def test_an_ask_does_not_wait_for_a_planned_restart(self):
         nodes = [self.node("--fleet", "asks", "--name", f"n{i}", "--fleet-restart-grace", 120000)
@@ -228,6 +269,7 @@ class Changes(AskCase):
         nodes[2].process.wait()
         got = result(nodes[0].call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 60000))
         self.assertEqual((got["confirmed"], got["missing"]), (2, [["n2", "restarted"]]))
+        self.assertEqual(nodes[0].call("PUBSUB", "NUMSUB", "c"), ["c", 0])
 
     def test_a_count_ends_before_an_older_ask_that_awaits_a_suspected_member(self):
         near, far = self.cluster(2, "--fleet", "asks")

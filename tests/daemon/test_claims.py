@@ -7,7 +7,7 @@ import subprocess
 
 import lib
 from lib import CTL, resp
-from lib.fleet_case import FleetCase, ctl, join, my_id, states
+from lib.fleet_case import FleetCase, counter, ctl, join, my_id, states
 
 
 def outcome(node, *words):
@@ -15,10 +15,6 @@ def outcome(node, *words):
     reply = json.loads(done.stdout)
     assert reply["ok"] == (done.returncode == 0), done
     return done.returncode, reply
-
-
-def counter(node, name):
-    return int(node.call("INFO", "hearsay").split(f"\n{name}:")[1].split()[0])
 
 
 class Claims(FleetCase):
@@ -107,10 +103,11 @@ class Claims(FleetCase):
             node.call("HEARSAY", "ASK", "c", "m")
         clients = [self.enterContext(nodes[0].client()) for _ in range(10)]
         asks_n = counter(nodes[0], "owner_asks")
+        names = ["room", *(f"none{i}" for i in range(399))]
         for client in clients:
-            client.send(resp.encode("PUBSUB", "NUMSUB", *["room", "none"] * 200))
+            client.send(resp.encode("PUBSUB", "NUMSUB", *names))
         for client in clients:
-            self.assertEqual(client.read(), ["room", 3, "none", 0] * 200)
+            self.assertEqual(client.read()[1::2], [3] + [0] * 399)
         self.wait(lambda: counter(nodes[0], "owner_counts_held") > 0)
         self.assertLess(counter(nodes[0], "owner_asks") - asks_n, 2000)
         self.assertEqual(counter(nodes[0], "owner_counts_incomplete"), 0)

@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct hs_asks *a =
         hs_asks_create(&(struct hs_asks_conf){.send = on_send, .finish = on_finish});
     struct hs_publish message = {data, data, 0, 0};
-    struct hs_cmd cmd = {.publish.v = &message, .publish.ask = {1000, true}};
+    struct hs_cmd cmd = {.publish.v = &message, .publish.ask = {1000, true, false}};
     uint8_t head[HS_RUN_HDR_LEN + 8];
     hs_mono now = {1};
 

@@ -23,6 +23,10 @@ def my_id(node):
     return node.call("CLUSTER", "MYID")
 
 
+def counter(node, name):
+    return int(node.call("INFO", "hearsay").split(f"\n{name}:")[1].split()[0])
+
+
 def events(node):
     return [line.split()[1] for line in node.call("HEARSAY", "EVENTS", "LAST", 4096).splitlines()]
 

@@ -50,6 +50,12 @@ bool hs_core_knows_audience(const struct hs_core *c)
     return true;
 }
 
+bool hs_core_expects_audience(const struct hs_core *c)
+{
+    (void)c;
+    return false;
+}
+
 uint64_t hs_core_changes_n(const struct hs_core *c)
 {
     (void)c;
@@ -90,9 +96,9 @@ struct hs_ask_item hs_core_own_item(const struct hs_core *c)
     return (struct hs_ask_item){.key = played_key(0), .process = PLAYED_PROCESS};
 }
 
-struct hs_ask_id hs_core_last_message(const struct hs_core *c)
+struct hs_ask_id hs_core_last_message(const struct hs_core *c, bool is_count)
 {
-    (void)c;
+    (void)c, (void)is_count;
     return (struct hs_ask_id){played_key(0), played.incarnation, played.published_n++};
 }
 

@@ -224,6 +224,7 @@ struct session {
     size_t queue_bytes; /* of `queue` or `executing` */
     struct listening listening;
     struct place place;
+    struct recent_counts *recent_counts; /* for pipelined counts (pubsub/counts.c), or NULL */
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */
     struct commands_request *request;  /* to hand to the owner at the end of this call */
@@ -264,6 +265,7 @@ struct batch {
     uint8_t *bytes; /* channel, message, channel, message */
     size_t size, bytes_n, bytes_max;
     uint32_t n, max;
+    uint64_t covered_n; /* of counts: the bytes of input that had arrived before them */
     /* Adds a command if it is alike, and cannot fail. NULL if no command may join. */
     bool (*join)(struct session *s, const struct hs_arg *argv, size_t argc);
     struct hs_publish messages[];
@@ -595,5 +597,10 @@ void commands_batch_begin(struct call *c, bool sharded);
 /* When the request is about to be handed over: takes what follows into it, if it is
  * a batch and there is more of the same. */
 void commands_batch_fill(struct session *s);
+
+/* ---- pubsub/counts.c ---- */
+/* Call before each command of a session that has recent counts. Drops them once they are stale. */
+void commands_counts_review(const struct call *c);
+size_t commands_counts_bytes(const struct session *s);
 
 #endif

@@ -32,7 +32,9 @@ void hs_wire_mark_ask(uint8_t *run, struct hs_ask_mark mark)
 struct hs_ask_mark hs_wire_ask_mark(const uint8_t *run)
 {
     return (struct hs_ask_mark){.timeout_ms = hs_get16(run + MARK_TIMEOUT),
-                                .wants_replies = (hs_get16(run + MARK_FLAGS) & MARK_REPLIES) != 0};
+                                .wants_replies = (hs_get16(run + MARK_FLAGS) & MARK_REPLIES) != 0,
+                                .is_count =
+                                    hs_tree_has_counts(hs_get64(run + HS_OFF_RUN_INCARNATION))};
 }
 
 struct hs_ask_header hs_wire_ask_header(const struct hs_view *v)

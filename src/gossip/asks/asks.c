@@ -11,8 +11,10 @@ struct hs_asks *hs_asks_create(const struct hs_asks_conf *conf)
     a->due_ms = a->sweep_at = INT64_MAX;
     a->own_budget.held_bytes = conf->held_bytes;
     TAILQ_INIT(&a->active);
-    TAILQ_INIT(&a->finished);
-    TAILQ_INIT(&a->relayed);
+    for (int is_count = 0; is_count < 2; is_count++) {
+        TAILQ_INIT(&a->kept[is_count].all);
+        TAILQ_INIT(&a->kept[is_count].finished);
+    }
     return a;
 }
 
@@ -22,8 +24,9 @@ void hs_asks_destroy(struct hs_asks *a)
         return;
     while (!TAILQ_EMPTY(&a->active))
         table_remove(a, TAILQ_FIRST(&a->active));
-    while (!TAILQ_EMPTY(&a->relayed))
-        table_remove(a, TAILQ_FIRST(&a->relayed));
+    for (int is_count = 0; is_count < 2; is_count++)
+        while (a->kept[is_count].n > 0)
+            table_remove(a, TAILQ_FIRST(&a->kept[is_count].all));
     audience_drop(a, a->audience);
     HS_ASSERT(a->own_budget.bytes + a->relay_budget.bytes + a->list_budget.bytes == 0);
     hs_free(a);
@@ -41,10 +44,11 @@ bool hs_asks_have_room(const struct hs_asks *a)
 
 struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_cmd *cmd, void *tag)
 {
-    struct hs_ask_id id = hs_core_last_message(a->conf.core);
+    bool is_count = cmd->publish.ask.is_count;
+    struct hs_ask_id id = hs_core_last_message(a->conf.core, is_count);
 
     HS_ASSERT(cmd->publish.ask.timeout_ms != 0);
-    HS_ASSERT(a->open_n < HS_ASKS_OPEN_MAX);
+    HS_ASSERT(is_count || a->open_n < HS_ASKS_OPEN_MAX);
     a->now_ms = now.ms;
     a->counts.started++;
     if (id.incarnation == 0)
@@ -53,15 +57,29 @@ struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_c
 
     if (t == NULL || table_add(a, &id, cmd->publish.ask, cmd->publish.v, t) == NULL) {
         tally_destroy(a, t);
-        a->conf.finish(a->conf.ctx, tag, NULL);
-    } else if (cmd->publish.suspects_wait_ms != 0) {
-        t->suspects_until = now.ms + cmd->publish.suspects_wait_ms;
+        if (is_count)
+            a->conf.finish_count(a->conf.ctx, tag, &(struct hs_count_cover){.silent_n = 1});
+        else
+            a->conf.finish(a->conf.ctx, tag, NULL);
     }
     return id;
 }
 
+static void finish_count(struct hs_asks *a, struct ask *ask)
+{
+    struct hs_count_cover cover = cover_of(a, ask->tally);
+    void *tag = ask->tally->tag;
+
+    table_remove(a, ask);
+    a->conf.finish_count(a->conf.ctx, tag, &cover);
+}
+
 static void finish(struct hs_asks *a, struct ask *ask)
 {
+    if (ask->mark.is_count) {
+        finish_count(a, ask);
+        return;
+    }
     struct hs_ask_result *r = result_create(ask->tally);
     void *tag = ask->tally->tag;
 
@@ -76,6 +94,8 @@ static bool is_abandoned(struct hs_asks *a, const struct ask *ask)
 {
     enum { CROWDED_MS = 3 * HS_ASK_LINGER_MS };
 
+    if (ask->mark.is_count)
+        return false;
     if (!hs_asks_have_room(a))
         a->crowded_until = a->now_ms + CROWDED_MS;
     bool must_yield =

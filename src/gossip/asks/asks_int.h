@@ -92,7 +92,7 @@ struct tally {
     void *tag;
     struct audience *audience;
     struct buffer outcomes; /* by place in the audience */
-    struct buffer progress; /* by place; empty unless the ask wants replies */
+    struct buffer progress; /* by place; empty unless the ask wants replies, or is a count */
     struct values values;
     struct buffer counts;   /* a uint64_t for each value */
     struct buffer mentions; /* one (value, member) pair per reply */
@@ -100,7 +100,6 @@ struct tally {
     uint64_t subscribers_n;
     uint64_t reviewed_version;
     int64_t review_at;
-    int64_t suspects_until; /* the end of the wait for suspected members, or 0 */
     int64_t reminded_at, remind_at, remind_ms;
     int64_t backoff_until; /* no awaited member is due earlier, as of `losses_n` */
     uint64_t losses_n;
@@ -142,10 +141,17 @@ struct ask {
     struct tally *tally; /* NULL unless this member asks */
     struct relay relay;
     LIST_ENTRY(ask) in_bucket;
-    TAILQ_ENTRY(ask) in_active, in_relayed; /* in_active also links hs_asks.finished */
+    TAILQ_ENTRY(ask) in_active, in_relayed; /* in_active also links kept_asks.finished */
 };
 
 TAILQ_HEAD(ask_queue, ask);
+
+/* Asks of other members. Their counts are kept apart, so that they displace no client's ask. */
+struct kept_asks {
+    struct ask_queue all;      /* oldest first */
+    struct ask_queue finished; /* those that are not active */
+    uint32_t n;
+};
 
 struct hs_asks {
     struct hs_asks_conf conf;
@@ -160,11 +166,10 @@ struct hs_asks {
     int64_t probed_at;        /* the last reminder without a known loss */
     struct budget own_budget, relay_budget;
     struct budget list_budget; /* what the numbers of members and of open asks bound */
-    uint32_t n, open_n;
+    uint32_t open_n;           /* this member's asks, without its counts */
     struct audience *audience; /* the newest, or NULL */
     struct ask_queue active;   /* the asks with work, oldest first */
-    struct ask_queue relayed;  /* the asks of other members, oldest first */
-    struct ask_queue finished; /* those of them that are not active */
+    struct kept_asks kept[2];  /* by is_count */
     LIST_HEAD(, ask) buckets[BUCKETS];
     uint32_t value_offs[HS_ASK_VALUES_MAX]; /* of the report that is being read */
     uint8_t frame[REPORT_BYTES_MAX];        /* that is being written */
@@ -255,6 +260,9 @@ void reminders_read(struct hs_asks *a, struct ask *ask, const struct hs_ask_item
                     uint8_t round);
 int64_t reminders_advance(struct hs_asks *a, struct ask *ask);
 
+/* cover.c */
+struct hs_count_cover cover_of(const struct hs_asks *a, const struct tally *t);
+
 /* result.c */
 struct hs_ask_result *result_create(struct tally *t);
 
@@ -273,7 +281,8 @@ struct ask *table_add(struct hs_asks *a, const struct hs_ask_id *id, struct hs_a
                       const struct hs_publish *message, struct tally *tally);
 void table_remove(struct hs_asks *a, struct ask *ask);
 void table_activate(struct hs_asks *a, struct ask *ask, bool is_active);
-void table_make_room(struct hs_asks *a, uint32_t more_n);
+void table_make_room(struct hs_asks *a);
+void table_make_place(struct hs_asks *a, bool is_count);
 int64_t table_sweep(struct hs_asks *a);
 
 /* own_part.c */

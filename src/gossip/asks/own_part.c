@@ -103,7 +103,7 @@ bool hs_asks_reply(struct hs_asks *a, hs_mono now, const uint8_t token[HS_ASK_TO
 {
     HS_ASSERT(len <= HS_ASK_VALUE_MAX);
     a->now_ms = now.ms;
-    table_make_room(a, 0);
+    table_make_room(a);
     for (struct ask *ask = TAILQ_FIRST(&a->active); ask != NULL; ask = TAILQ_NEXT(ask, in_active)) {
         uint32_t subscriber = hs_wire_ask_token_subscriber(ask->token, token);
         if (awaits_reply(a, ask, subscriber))

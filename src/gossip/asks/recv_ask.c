@@ -9,7 +9,7 @@ static bool begin(struct hs_asks *a, const struct hs_event *ev, const struct hs_
     struct hs_publish message;
 
     hs_wire_read_body(ev->recv.msg->frame + HS_RUN_HDR_LEN, &message);
-    table_make_room(a, 1);
+    table_make_place(a, mark.is_count);
     struct ask *ask = table_add(a, id, mark, &message, NULL);
 
     if (ask == NULL) {
@@ -70,7 +70,7 @@ static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t se
     struct hs_ask_header h = hs_wire_ask_header(ev->recv.msg);
 
     if (h.values_n > 0)
-        table_make_room(a, 0);
+        table_make_room(a);
     struct ask *ask = table_find(a, &h.id);
 
     if (ask == NULL) {

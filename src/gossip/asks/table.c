@@ -3,6 +3,7 @@
  * A member keeps another member's ask until its timeout, because a reminder may come. A full table
  * drops the oldest such ask that this member has finished, or else the oldest. Until the timeout of
  * a dropped ask, the member reports no `skipped`, because it may have delivered the message.
+ * Counts need no such care, because `skipped` only makes a count ask again.
  */
 #include "asks_int.h"
 
@@ -27,8 +28,9 @@ struct ask *table_find(struct hs_asks *a, const struct hs_ask_id *id)
 
 void table_activate(struct hs_asks *a, struct ask *ask, bool is_active)
 {
-    struct ask_queue *from = is_active ? &a->finished : &a->active;
-    struct ask_queue *to = is_active ? &a->active : &a->finished;
+    struct ask_queue *finished = &a->kept[ask->mark.is_count].finished;
+    struct ask_queue *from = is_active ? finished : &a->active;
+    struct ask_queue *to = is_active ? &a->active : finished;
 
     if (is_active == ask->is_active)
         return;
@@ -54,25 +56,28 @@ struct ask *table_add(struct hs_asks *a, const struct hs_ask_id *id, struct hs_a
     memcpy(ask->token, message->message, (size_t)hs_min(message->message_len, HS_ASK_TOKEN_LEN));
     LIST_INSERT_HEAD(&a->buckets[bucket_of(id)], ask, in_bucket);
     if (tally == NULL) {
-        TAILQ_INSERT_TAIL(&a->relayed, ask, in_relayed);
+        TAILQ_INSERT_TAIL(&a->kept[mark.is_count].all, ask, in_relayed);
+        a->kept[mark.is_count].n++;
         a->sweep_at = hs_min(a->sweep_at, ask->ends_at);
     }
     TAILQ_INSERT_TAIL(&a->active, ask, in_active);
     ask->is_active = true;
-    a->n++;
-    a->open_n += tally != NULL;
+    a->open_n += tally != NULL && !mark.is_count;
     return ask;
 }
 
 void table_remove(struct hs_asks *a, struct ask *ask)
 {
+    struct kept_asks *kept = &a->kept[ask->mark.is_count];
+
     LIST_REMOVE(ask, in_bucket);
-    if (ask->tally == NULL)
-        TAILQ_REMOVE(&a->relayed, ask, in_relayed);
+    if (ask->tally == NULL) {
+        TAILQ_REMOVE(&kept->all, ask, in_relayed);
+        kept->n--;
+    }
     table_activate(a, ask, false);
-    TAILQ_REMOVE(&a->finished, ask, in_active);
-    a->n--;
-    a->open_n -= ask->tally != NULL;
+    TAILQ_REMOVE(&kept->finished, ask, in_active);
+    a->open_n -= ask->tally != NULL && !ask->mark.is_count;
     values_free(budget_of(a, ask), &ask->own.replies);
     buffer_free(budget_of(a, ask), &ask->own.replied);
     tally_destroy(a, ask->tally);
@@ -80,16 +85,40 @@ void table_remove(struct hs_asks *a, struct ask *ask)
     hs_free(ask);
 }
 
-/* Drops asks of other members until `more_n` further asks fit. */
-void table_make_room(struct hs_asks *a, uint32_t more_n)
+static void drop_oldest(struct hs_asks *a, struct kept_asks *kept)
 {
-    while (a->n - a->open_n + more_n > HS_ASKS_KEPT_MAX ||
-           a->relay_budget.bytes > HS_ASKS_ROOMY_BYTES) {
-        struct ask *oldest = TAILQ_FIRST(TAILQ_EMPTY(&a->finished) ? &a->relayed : &a->finished);
-        HS_ASSERT(oldest != NULL);
+    struct ask *oldest = TAILQ_FIRST(TAILQ_EMPTY(&kept->finished) ? &kept->all : &kept->finished);
+
+    HS_ASSERT(oldest != NULL);
+    if (!oldest->mark.is_count)
         a->forgotten_until = hs_max(a->forgotten_until, oldest->ends_at);
-        a->counts.evicted += oldest->is_active;
-        table_remove(a, oldest);
+    a->counts.evicted += oldest->is_active;
+    table_remove(a, oldest);
+}
+
+/* Drops asks of other members, counts first, until there is room for further replies. */
+void table_make_room(struct hs_asks *a)
+{
+    while (a->relay_budget.bytes > HS_ASKS_ROOMY_BYTES)
+        drop_oldest(a, &a->kept[a->kept[true].n > 0]);
+}
+
+/* Drops asks of other members until one more fits. */
+void table_make_place(struct hs_asks *a, bool is_count)
+{
+    if (a->kept[is_count].n == HS_ASKS_KEPT_MAX)
+        drop_oldest(a, &a->kept[is_count]);
+    table_make_room(a);
+}
+
+static void sweep(struct hs_asks *a, const struct kept_asks *kept)
+{
+    for (struct ask *ask = TAILQ_FIRST(&kept->all), *next; ask != NULL; ask = next) {
+        next = TAILQ_NEXT(ask, in_relayed);
+        if (a->now_ms >= ask->ends_at)
+            table_remove(a, ask);
+        else
+            a->sweep_at = hs_min(a->sweep_at, hs_max(ask->ends_at, a->now_ms + SWEEP_MS));
     }
 }
 
@@ -99,12 +128,7 @@ int64_t table_sweep(struct hs_asks *a)
     if (a->now_ms < a->sweep_at)
         return a->sweep_at;
     a->sweep_at = INT64_MAX;
-    for (struct ask *ask = TAILQ_FIRST(&a->relayed), *next; ask != NULL; ask = next) {
-        next = TAILQ_NEXT(ask, in_relayed);
-        if (a->now_ms >= ask->ends_at)
-            table_remove(a, ask);
-        else
-            a->sweep_at = hs_min(a->sweep_at, hs_max(ask->ends_at, a->now_ms + SWEEP_MS));
-    }
+    sweep(a, &a->kept[false]);
+    sweep(a, &a->kept[true]);
     return a->sweep_at;
 }

@@ -21,6 +21,14 @@ static void give_up(struct tally *t, uint8_t *o, enum hs_ask_reason reason)
     settle(t, o);
 }
 
+/* A count waits only for the members that are `ok`. */
+static void give_up_doubted(const struct hs_asks *a, struct tally *t)
+{
+    for (uint32_t i = tally_next_awaited(t, 0); i != HS_NIL; i = tally_next_awaited(t, i + 1))
+        if (hs_core_member_with(a->conf.core, &audience_at(t->audience, i)->member.id).is_doubted)
+            give_up(t, &t->outcomes.p[i], HS_MISSING_FAILED);
+}
+
 /* NULL if there is no memory. */
 struct tally *tally_create(struct hs_asks *a, struct hs_ask_mark mark, void *tag)
 {
@@ -30,8 +38,9 @@ struct tally *tally_create(struct hs_asks *a, struct hs_ask_mark mark, void *tag
     if (t == NULL)
         return NULL;
     if (buffer_extend(&a->list_budget, &t->outcomes, u->n) == NULL ||
-        (mark.wants_replies && buffer_extend(&a->list_budget, &t->progress,
-                                             u->n * (uint32_t)sizeof(struct progress)) == NULL)) {
+        ((mark.wants_replies || mark.is_count) &&
+         buffer_extend(&a->list_budget, &t->progress, u->n * (uint32_t)sizeof(struct progress)) ==
+             NULL)) {
         tally_destroy(a, t);
         return NULL;
     }
@@ -45,6 +54,8 @@ struct tally *tally_create(struct hs_asks *a, struct hs_ask_mark mark, void *tag
     t->reviewed_version = a->members_version;
     t->review_at = a->now_ms + REVIEW_MS;
     reminders_start(a, t, mark.timeout_ms);
+    if (mark.is_count)
+        give_up_doubted(a, t);
     return t;
 }
 
@@ -91,10 +102,10 @@ void tally_add(struct hs_asks *a, struct ask *ask, const struct hs_ask_item *ite
     struct tally *t = ask->tally;
     uint32_t place = audience_find(t, item->key);
 
-    if (place == HS_NIL)
+    if (place == HS_NIL || (value != NULL && ask->mark.is_count))
         return;
     uint8_t *o = &t->outcomes.p[place];
-    struct progress none = {0}, *p = ask->mark.wants_replies ? tally_progress(t, place) : &none;
+    struct progress none = {0}, *p = t->progress.n > 0 ? tally_progress(t, place) : &none;
     uint32_t process = audience_at(t->audience, place)->member.process;
 
     if ((process != 0 && item->process != process) ||
@@ -144,13 +155,6 @@ static void review(struct hs_asks *a, struct tally *t)
     t->reviewed_version = a->members_version;
 }
 
-static void give_up_suspects(const struct hs_asks *a, struct tally *t)
-{
-    for (uint32_t i = tally_next_awaited(t, 0); i != HS_NIL; i = tally_next_awaited(t, i + 1))
-        if (hs_core_member_with(a->conf.core, &audience_at(t->audience, i)->member.id).is_suspected)
-            give_up(t, &t->outcomes.p[i], HS_MISSING_TIMEOUT);
-}
-
 /* Returns when the tally next has work. */
 int64_t tally_advance(struct hs_asks *a, struct ask *ask)
 {
@@ -159,8 +163,8 @@ int64_t tally_advance(struct hs_asks *a, struct ask *ask)
     ask->id.incarnation = hs_core_own_incarnation(a->conf.core, &ask->id);
     if (a->now_ms >= hs_min(t->review_at, ask->ends_at)) {
         review(a, t);
-        if (t->suspects_until != 0 && a->now_ms >= t->suspects_until)
-            give_up_suspects(a, t);
+        if (ask->mark.is_count)
+            give_up_doubted(a, t);
     }
     return hs_min(hs_min(t->review_at, ask->ends_at), reminders_advance(a, ask));
 }

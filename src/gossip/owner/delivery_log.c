@@ -95,6 +95,8 @@ static struct source *add_source(struct hs_owner *o, const struct source *like, 
     if (s == NULL) {
         if (like->ask_delivery != NULL)
             like->ask_delivery->is_lost = true;
+        if (like->ask_delivery != NULL && like->ask_delivery->is_count)
+            return NULL; /* the count asks again */
         o->counters[HS_OWNER_PUBLISHES_LOST] += like->n;
         o->undelivered_n += like->n;
         return NULL;
@@ -135,8 +137,10 @@ static struct hs_publish *add_entry(struct owner_deliveries *log, const struct h
 }
 
 /* An ask's request can end at its timeout, before the delivery. Its message is therefore copied. */
-static void deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_delivery *h)
+void owner_deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_delivery *h)
 {
+    if (!owner_has_subscribers(o))
+        return;
     uint32_t len = hs_wire_body_len(&p);
     struct source *s =
         add_source(o, &(struct source){.ask_delivery = h, .n = 1, .bytes = len}, len);
@@ -148,18 +152,12 @@ static void deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_deli
     add_entry(&o->log, &p, false);
 }
 
-void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n,
-                         struct ask_delivery *h)
+void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n)
 {
     struct source like = {.receivers = req->receivers, .request = req, .n = n};
 
     if (!owner_has_subscribers(o))
         return;
-    if (h != NULL) {
-        HS_ASSERT(n == 1);
-        deliver_ask(o, *req->cmd.publish.v, h);
-        return;
-    }
     for (uint32_t i = 0; i < n; i++)
         like.bytes += hs_wire_body_len(&req->cmd.publish.v[i]);
     if (add_source(o, &like, 0) == NULL)

@@ -21,8 +21,8 @@ bool owner_deliveries_init(struct owner_deliveries *log);
 void owner_deliveries_fini(struct owner_deliveries *log);
 /* Appends the request's next n messages, or those that the last step found in its frame. `h` is
  * NULL except for an ask. Messages without room are lost and reported. */
-void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n,
-                         struct ask_delivery *h);
+void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n);
+void owner_deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_delivery *h);
 void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct ask_delivery *h);
 /* Whether the log takes a run. A refused run is fetched again later. */
 bool owner_can_deliver(const struct hs_owner *o);

@@ -45,6 +45,7 @@ static int64_t idle_ms(const struct hs_owner *o)
     int64_t due_ms = sooner(hs_core_next_tick(o->core).ms, copy_ms);
     due_ms = sooner(due_ms, hs_topo_builder_due_ms(o->builder));
     due_ms = sooner(due_ms, owner_ask_unpark_ms(o));
+    due_ms = sooner(due_ms, owner_counts_due_ms(o));
     due_ms = sooner(due_ms, hs_asks_due_ms(o->asks));
     due_ms = sooner(due_ms, o->expires_ms != 0 ? o->expires_ms : INT64_MAX);
     return sooner(due_ms - hs_clock().mono.ms, OWNER_REST_MS);

@@ -279,6 +279,7 @@ void owner_turn(struct hs_owner *o)
     owner_look_at_clocks(o);
     owner_take_back_chunks(o);
     owner_troubles_review(o);
+    owner_counts_resume(o);
     owner_publishes_resume(o);
     owner_cache_renew(o);
     take_save_failure(o);

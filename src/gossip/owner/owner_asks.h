@@ -1,8 +1,8 @@
-/* owner_asks.h - the owner's part in asks (asks.c, ask_admission.c). */
+/* owner_asks.h - the owner's part in asks (asks.c, ask_admission.c, ask_callbacks.c). */
 #ifndef HEARSAY_OWNER_ASKS_H
 #define HEARSAY_OWNER_ASKS_H
 
-#include "count_pace.h"
+#include "counts.h"
 
 #include "hearsay/asks.h"
 #include "hearsay/owner.h"
@@ -12,23 +12,21 @@ struct ask_delivery {
     struct hs_receivers receivers; /* without `of` */
     struct hs_ask_id id;
     uint32_t waits; /* for the reactors, and for the caller of owner_ask_delivery_begin() */
-    bool wants_replies, is_lost;
+    bool wants_replies, is_count, is_lost;
 };
 
-/* The requests whose next ask waits for the member list, for a place, or for a count's turn. */
+/* The requests whose next ask waits for the member list or for a place, and the counts. */
 struct ask_admission {
     struct hs_request *first, *last;
     int64_t started_ms; /* when an ask last started */
     int64_t review_ms;  /* when the requests behind the first are next checked */
-    struct count_pace pace;
+    struct owner_counts counts;
 };
 
 /* Refuses the rest of a request whose next ask may wait no longer. */
 bool owner_ask_refuse(struct hs_owner *o, struct hs_request *req);
 /* Takes the request, and returns true, if its next ask cannot start yet. */
 bool owner_ask_park(struct hs_owner *o, struct hs_request *req);
-/* The request's next count starts. The parked counts of that channel will share its result. */
-void owner_ask_share_count(struct hs_owner *o, struct hs_request *req);
 /* Removes and returns a request that can go on or must be refused; or NULL. */
 struct hs_request *owner_ask_unpark(struct hs_owner *o);
 /* When owner_ask_unpark() may next have a request, in monotonic ms; INT64_MAX for never. */

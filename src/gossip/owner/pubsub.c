@@ -95,10 +95,13 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
         req->cmd.publish.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n - o->relays_n;
-    struct ask_delivery *h = is_ask(req) ? owner_ask_start(o, req) : NULL;
-
-    owner_deliver_local(o, req, n, h);
-    owner_ask_delivery_end(o, h);
+    if (is_ask(req)) {
+        struct ask_delivery *h = owner_ask_start(o, req);
+        owner_deliver_ask(o, *req->cmd.publish.v, h);
+        owner_ask_delivery_end(o, h);
+    } else {
+        owner_deliver_local(o, req, n);
+    }
     owner_chunks_unused(&o->chunks, chunk);
     owner_relay(o);
     req->cmd.publish.v += n;
@@ -129,6 +132,29 @@ static bool refuses(struct hs_owner *o, struct hs_request *req)
 static bool is_ending(const struct hs_owner *o)
 {
     return o->is_flushing || hs_core_is_leaving(o->core);
+}
+
+bool owner_takes_count(const struct hs_owner *o)
+{
+    return !is_ending(o) && reactors_take(o);
+}
+
+bool owner_publish_count(struct hs_owner *o, const struct hs_cmd *cmd, struct count *count)
+{
+    uint32_t need = hs_core_bytes_need(o->core) + need_of(cmd->publish.v);
+    struct hs_chunk *chunk = owner_chunks_take_for_publish(&o->chunks, need);
+
+    if (chunk == NULL)
+        return false;
+    owner_step_into(o, chunk, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
+    struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, cmd, count);
+    struct ask_delivery *h = owner_ask_delivery_begin(&id, cmd->publish.ask);
+
+    owner_deliver_ask(o, *cmd->publish.v, h);
+    owner_ask_delivery_end(o, h);
+    owner_chunks_unused(&o->chunks, chunk);
+    owner_relay(o);
+    return true;
 }
 
 /* Returns false if some of the request's messages must wait in the queue of publishers. */

@@ -120,7 +120,7 @@ void owner_request(struct hs_owner *o, struct hs_request *req)
         owner_answer(o, req);
         break;
     case HS_REQ_PUBLISH:
-        owner_publish(o, req);
+        (req->cmd.publish.ask.is_count ? owner_count : owner_publish)(o, req);
         break;
     case HS_REQ_REPLY:
         owner_ask_reply(o, req);

@@ -49,6 +49,7 @@ static void answer_all(struct hs_owner *o)
     owner_commands_abandon(o);
     owner_publishes_abandon(o);
     hs_asks_stop(o->asks);
+    owner_counts_abandon(o);
     owner_rewrites_abandon(o);
     owner_answers_flush(o);
 }

@@ -82,6 +82,8 @@ void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, u
     struct hs_publish message;
     uint32_t n, off = hs_wire_bodies(v, skipped_n, &n);
 
+    if (v->type == HS_MSG_RUN && hs_wire_ask_mark(v->frame).is_count)
+        return;
     for (; n > 0; n--) {
         off += hs_wire_read_body(v->frame + off, &message);
         delivered(s, i, &message);

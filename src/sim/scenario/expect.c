@@ -349,6 +349,8 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
     if (!known)
         holds = questions_hold(s, &w, &known, why, n);
     if (!known)
+        holds = counters_hold(s, &w, &known, why, n);
+    if (!known)
         holds = recovery_holds(s, &w, q.set, &known, why, n);
     if (!known)
         holds = steadiness_holds(s, &w, &known, why, n);

@@ -44,14 +44,22 @@ static void finish(void *ctx, void *tag, struct hs_ask_result *result)
     hs_free(result);
 }
 
+static void finish_count(void *ctx, void *tag, const struct hs_count_cover *cover)
+{
+    counters_asked(((struct asker *)ctx)->sim, tag, cover);
+}
+
 static struct hs_asks *asks_of(struct hs_sim *s, uint32_t i)
 {
     struct asker *a = &s->nodes[i].asker;
 
     a->sim = s;
     if (a->asks == NULL)
-        a->asks = hs_asks_create(&(struct hs_asks_conf){
-            .core = s->nodes[i].core, .send = send_frame, .finish = finish, .ctx = a});
+        a->asks = hs_asks_create(&(struct hs_asks_conf){.core = s->nodes[i].core,
+                                                        .send = send_frame,
+                                                        .finish = finish,
+                                                        .finish_count = finish_count,
+                                                        .ctx = a});
     HS_ASSERT(a->asks != NULL);
     return a->asks;
 }
@@ -113,6 +121,20 @@ static void carry_out(struct hs_sim *s, uint32_t i, const struct chore *chore)
     }
 }
 
+static void deliver_count(struct hs_sim *s, uint32_t i, const struct hs_ask_id *id)
+{
+    hs_asks_handed(asks_of(s, i), clocks_now(s, i).mono, id,
+                   counters_subscribers(hs_core_node_id(s->nodes[i].core, 0)), false);
+}
+
+void askers_start_count(struct hs_sim *s, uint32_t i, const struct hs_cmd *cmd,
+                        struct open_count *count)
+{
+    struct hs_ask_id id = hs_asks_start(asks_of(s, i), clocks_now(s, i).mono, cmd, count);
+
+    deliver_count(s, i, &id);
+}
+
 void askers_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev,
                     const struct hs_action *action)
 {
@@ -122,7 +144,10 @@ void askers_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev,
     if (!hs_asks_receive(asks_of(s, i), clocks_now(s, i).mono, ev, action, &id))
         return;
     hs_wire_read_body(ev->recv.msg->frame + HS_RUN_HDR_LEN, &message);
-    deliver(s, i, &id, message.message);
+    if (hs_tree_has_counts(id.incarnation))
+        deliver_count(s, i, &id);
+    else
+        deliver(s, i, &id, message.message);
 }
 
 void askers_turn(struct hs_sim *s, uint32_t i)
@@ -145,7 +170,7 @@ int64_t askers_due_at(const struct hs_sim *s, uint32_t i)
     int64_t due_ms = a->asks == NULL ? INT64_MAX : hs_asks_due_ms(a->asks);
 
     return hs_min(due_ms == INT64_MAX ? NEVER : clocks_when(s, i, (hs_mono){due_ms}),
-                  a->chores == NULL ? NEVER : a->chores->at);
+                  hs_min(a->chores == NULL ? NEVER : a->chores->at, counters_due_at(s, i)));
 }
 
 void askers_stopped(struct asker *a)
@@ -157,6 +182,7 @@ void askers_stopped(struct asker *a)
     }
     hs_asks_destroy(a->asks);
     a->asks = NULL;
+    counters_stopped(&a->counter);
 }
 
 bool askers_have_room(struct hs_sim *s, uint32_t i)

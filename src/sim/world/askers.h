@@ -2,6 +2,8 @@
 #ifndef HEARSAY_SIM_ASKERS_H
 #define HEARSAY_SIM_ASKERS_H
 
+#include "counters.h"
+
 #include "hearsay/asks.h"
 #include "hearsay/sim.h"
 
@@ -11,13 +13,16 @@ struct asker { /* one host */
     struct hs_sim *sim;
     struct hs_asks *asks; /* of the running process; NULL before its first ask */
     struct chore *chores; /* what the subscribers have yet to do, the soonest first */
-    int64_t started_at;   /* of the process */
+    struct counter counter;
+    int64_t started_at; /* of the process */
 };
 
 struct question;
 bool askers_have_room(struct hs_sim *s, uint32_t i);
 /* After the step of the command. */
 void askers_start(struct hs_sim *s, uint32_t i, const struct hs_cmd *cmd, struct question *q);
+void askers_start_count(struct hs_sim *s, uint32_t i, const struct hs_cmd *cmd,
+                        struct open_count *count);
 /* After the step of a frame that has caused this action. */
 void askers_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev,
                     const struct hs_action *action);

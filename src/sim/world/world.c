@@ -41,12 +41,23 @@ static void check_progress(struct hs_sim *s, uint32_t i)
         violation(s, i, "asks for one tick after the other, and time stands still");
 }
 
+static void start_counts(struct hs_sim *s, uint32_t i)
+{
+    struct hs_cmd cmd;
+
+    for (struct open_count *count; (count = counters_take_due(s, i, &cmd)) != NULL;) {
+        world_command(s, i, &cmd);
+        askers_start_count(s, i, &cmd, count);
+    }
+}
+
 void world_tick(struct hs_sim *s, uint32_t i)
 {
     struct node *n = &s->nodes[i];
 
     check_progress(s, i);
     n->tick_at = NEVER;
+    start_counts(s, i);
     askers_turn(s, i);
     if (hs_core_next_tick(n->core).ms <= clocks_now(s, i).mono.ms)
         world_step(s, i, &(struct hs_event){.type = HS_EV_TICK});

@@ -1,4 +1,4 @@
-/* ask.c - HEARSAY ASK, HEARSAY REPLY, and PUBSUB NUMSUB for a whole fleet.
+/* ask.c - HEARSAY ASK and HEARSAY REPLY.
  *
  * An ask is a PUBLISH request with a mark. The owner answers it with a result for each message.
  */
@@ -209,45 +209,4 @@ void commands_hearsay_reply(struct call *c)
     memcpy(commands_batch_add(r, token, value->n), value->p, value->n);
     r->base.cmd.publish.has_value = value != &none;
     r->answer = answer_reply;
-}
-
-/* Redis never fails this command, so client libraries do not expect an error. */
-static void answer_counts(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
-{
-    if (r->base.err == HS_CMD_ERR_STOPPING) {
-        commands_stopping(s);
-        return;
-    }
-    hs_resp_array(out, 2 * (size_t)r->batch->n);
-    for (uint32_t i = 0; i < r->batch->n; i++) {
-        const struct hs_receivers *to = &r->batch->receivers[i];
-        hs_resp_bulk(out, r->batch->messages[i].message, r->batch->messages[i].message_len);
-        hs_resp_int(out,
-                    hs_max(to->n, to->result != NULL ? (int64_t)to->result->subscribers_n : 0));
-    }
-}
-
-/* A member can stay suspected for an hour. This covers a distant member that is alive. */
-enum { COUNT_SUSPECTS_WAIT_MS = 300 };
-
-struct batch *commands_ask_counts(struct call *c)
-{
-    const struct hs_arg channel = {.p = COUNT_CHANNEL, .n = sizeof(COUNT_CHANNEL) - 1};
-    size_t bytes = 0;
-
-    for (size_t i = 2; i < c->argc; i++)
-        bytes += channel.n + c->argv[i].n;
-    struct commands_request *r =
-        commands_batch_request(c, HS_REQ_PUBLISH, (uint32_t)c->argc - 2, bytes);
-
-    if (r == NULL)
-        return NULL;
-    for (size_t i = 2; i < c->argc; i++)
-        memcpy(commands_batch_add(r, &channel, c->argv[i].n), c->argv[i].p, c->argv[i].n);
-    r->base.cmd.publish.ask.timeout_ms = HS_ASK_COUNT_TIMEOUT_MS;
-    r->base.cmd.publish.suspects_wait_ms = COUNT_SUSPECTS_WAIT_MS;
-    r->base.is_count = true;
-    r->answer = answer_counts;
-    c->s->asks = &r->base;
-    return r->batch;
 }

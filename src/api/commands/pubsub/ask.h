@@ -1,4 +1,4 @@
-/* ask.h - the commands that wait for all members (ask.c), and what they share with PUBLISH. */
+/* ask.h - the commands that wait for all members, and what they share with PUBLISH. */
 #ifndef COMMANDS_ASK_H
 #define COMMANDS_ASK_H
 
@@ -10,9 +10,10 @@
 
 void commands_hearsay_ask(struct call *c);
 void commands_hearsay_reply(struct call *c);
-/* PUBSUB NUMSUB for all members. NULL after an error reply. The caller sets the local counts in
- * the receivers, which serve if an ask fails. */
-struct batch *commands_ask_counts(struct call *c);
+
+/* counts.c */
+/* PUBSUB NUMSUB for all members, with at least one channel. */
+void commands_count_fleet(struct call *c);
 
 /* batch.c */
 /* Whether a client may publish this. Replies if not. */

@@ -190,9 +190,7 @@ void commands_pubsub_numsub(struct call *c)
 {
     if (c->view->conf.count_scope == HS_COUNT_FLEET && asked_kind(c) == TOPIC_CHANNEL &&
         c->argc > 2) {
-        struct batch *b = commands_ask_counts(c);
-        for (uint32_t i = 0; b != NULL && i < b->n; i++)
-            b->receivers[i].n = directory_n(c->a, TOPIC_CHANNEL, &c->argv[2 + i]);
+        commands_count_fleet(c);
         return;
     }
     hs_resp_array(c->out, (c->argc - 2) * 2);

@@ -159,6 +159,8 @@ bool commands_refuse_beside_data(struct call *c)
 static void carry_out(struct call *c)
 {
     int64_t began_ns = hs_clock_ns();
+    if (c->s->recent_counts != NULL)
+        commands_counts_review(c);
     if ((c->cmd->flags & ALL_KEYS) == 0 || !commands_refuse_beside_data(c))
         c->cmd->run(c);
     if (c->rejected) {

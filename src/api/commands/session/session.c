@@ -175,7 +175,8 @@ size_t commands_session_bytes(void *session, size_t *missing_n)
     size_t end = p->bulk_len < 0 ? 0 : p->off + (size_t)p->bulk_len;
     *missing_n = end > p->len ? end - p->len : 0;
     return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
-           s->queue_bytes + s->tracking.prefixes.max + commands_listing_bytes(s);
+           s->queue_bytes + s->tracking.prefixes.max + commands_listing_bytes(s) +
+           commands_counts_bytes(s);
 }
 
 size_t commands_request_bytes(void *request)
@@ -218,6 +219,7 @@ void commands_close(void *session)
     commands_listing_forget(s);
     hs_resp_fini(&s->parser);
     commands_multi_free(s);
+    hs_free(s->recent_counts);
     commands_depart(s);
 }
 

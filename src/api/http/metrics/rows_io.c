@@ -202,7 +202,7 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(OWNER, "hearsay_owner_ask_reports_total", "", "", "ask_reports", 0,
                "Frames that this node has received for its own asks."),
     COUNTER_OF(OWNER, "hearsay_owner_counts_incomplete_total", "", "", "counts_incomplete", 0,
-               "Fleet-wide counts of PUBSUB NUMSUB that may have omitted a member."),
+               "Fleet-wide counts of PUBSUB NUMSUB that failed, or may have omitted an ok member."),
     COUNTER_OF(OWNER, "hearsay_owner_counts_held_total", "", "", "counts_held", 0,
                "Fleet-wide counts of PUBSUB NUMSUB that waited for their turn."),
     COUNTER_OF(OWNER, "hearsay_owner_asks_evicted_total", "", "", "asks_evicted", 0,

@@ -290,6 +290,7 @@ void fleet_apply_verdict(struct hs_core *c, uint16_t ix);
 void fleet_revive(struct hs_core *c, uint16_t ix);
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
                        const struct hs_item *status);
+bool core_fleet_is_unstable(const struct hs_core *c, uint16_t ix);
 void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
 void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
 

@@ -179,7 +179,7 @@ START_TEST(nothing_remains_after_the_timeout)
     pass_ms(TIMEOUT_MS - 1);
     ck_assert(reply(4));
     pass_ms(1);
-    ck_assert(asks->n == 0 && asks->relay_budget.bytes == 0 && !reply(4));
+    ck_assert(asks->kept[false].n == 0 && asks->relay_budget.bytes == 0 && !reply(4));
     ck_assert_int_eq(hs_asks_due_ms(asks), INT64_MAX);
 }
 END_TEST

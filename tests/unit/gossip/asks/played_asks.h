@@ -60,11 +60,22 @@ static void on_finish(void *ctx, void *tag, struct hs_ask_result *r)
     result = r;
 }
 
+static struct hs_count_cover cover; /* of the last count's ask that has ended */
+static uint32_t covers_n;
+
+static void on_finish_count(void *ctx, void *tag, const struct hs_count_cover *c)
+{
+    (void)ctx, (void)tag;
+    cover = *c;
+    covers_n++;
+}
+
 static void setup(void)
 {
     played.members_n = 3;
     played.peers = (1 << PEERS) - 1;
-    asks = hs_asks_create(&(struct hs_asks_conf){.send = on_send, .finish = on_finish});
+    asks = hs_asks_create(&(struct hs_asks_conf){
+        .send = on_send, .finish = on_finish, .finish_count = on_finish_count});
 }
 
 static void teardown(void)
@@ -103,7 +114,8 @@ static inline void start(bool wants_replies)
     ck_assert(hs_asks_have_room(asks));
     id = hs_asks_start(
         asks, now,
-        &(struct hs_cmd){.publish.v = &message, .publish.ask = {TIMEOUT_MS, wants_replies}}, NULL);
+        &(struct hs_cmd){.publish.v = &message, .publish.ask = {TIMEOUT_MS, wants_replies, false}},
+        NULL);
 }
 
 /* Another member's message comes from this peer. */
@@ -113,7 +125,7 @@ static inline void run_arrives(uint32_t peer, enum hs_action_type type, uint64_t
     uint32_t len = hs_wire_build_run(
         frame, &(struct hs_run){.key = FOREIGN_KEY, .first = number, .messages_n = 1}, &message);
 
-    hs_wire_mark_ask(frame, (struct hs_ask_mark){TIMEOUT_MS, true});
+    hs_wire_mark_ask(frame, (struct hs_ask_mark){TIMEOUT_MS, true, false});
     arrives(peer, type, len);
 }
 

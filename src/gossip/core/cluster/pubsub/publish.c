@@ -91,7 +91,8 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
         core_tree_publish(c, cmd);
         n = c->mesh.overlay_n > c->mesh.down_n ? c->mesh.overlay_n - c->mesh.down_n : 0;
     }
-    if (!cmd->publish.sharded && !has_direct_members(c))
+    /* A member cannot answer a direct copy, which is all that a count is for. */
+    if (cmd->publish.ask.is_count || (!cmd->publish.sharded && !has_direct_members(c)))
         return n;
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (!hears_publish(c, i, cmd->publish.sharded))

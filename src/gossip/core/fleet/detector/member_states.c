@@ -309,6 +309,14 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
     }
 }
 
+/* For another member. */
+bool core_fleet_is_unstable(const struct hs_core *c, uint16_t ix)
+{
+    const struct member *m = &c->fleet.members[ix];
+
+    return m->state == MEMBER_RESTARTING ? m->hold_s != 0 : m->state == MEMBER_UNSTABLE;
+}
+
 void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n)
 {
     const struct member *m = &c->fleet.members[ix];
@@ -318,8 +326,7 @@ void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo
     n->crashes_n = m->crashes_n;
     n->is_throttled = ix == SELF ? c->own.is_throttled : m->is_throttled;
     n->is_restarting = ix == SELF ? c->own.grace_ms != 0 : m->state == MEMBER_RESTARTING;
-    n->is_unstable = n->is_doubted =
-        ix == SELF || n->is_restarting ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
+    n->is_unstable = n->is_doubted = ix == SELF ? hold_s != 0 : core_fleet_is_unstable(c, ix);
     if (ix != SELF)
         n->has_left = m->state == MEMBER_LEFT;
     n->steady_ms = hold_s == 0 ? 0 : written_at(c, ix) + 1000 * (int64_t)hold_s;

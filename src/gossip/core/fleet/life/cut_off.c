@@ -26,6 +26,18 @@ static bool is_half_silent(const struct hs_core *c)
     return silent_n > 0 && silent_n >= fleet_trusted_n(c);
 }
 
+/* Members that start together found a list later, but know each other from their first tables. No
+ * table comes from members that are all suspected. */
+bool hs_core_expects_audience(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    if (!is_fleet(c) || f->list.table_at != 0 || f->is_cut_off || hs_core_knows_audience(c))
+        return false;
+    return c->now.mono.ms < f->list.started_at + START_MS &&
+           (c->members.n == 1 || fleet_trusted_n(c) > 1);
+}
+
 static bool is_cut_off(const struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;

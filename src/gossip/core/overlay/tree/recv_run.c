@@ -33,7 +33,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     uint64_t end = run->first + run->messages_n;
 
     tree_report_gap(c, s);
-    if (s->has_tickets) {
+    if (s->kind == STREAM_TICKETS) {
         tree_ticket_read(c, s, v);
     } else if (tree_may_be_echo(c, s)) {
         tree_stream_lose(c, s, core_may_have_clones(c) ? end - s->next : 0);
@@ -85,7 +85,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
         c->counters[COUNT_tree_duplicates] += run.messages_n;
         return;
     }
-    if (ev->recv.cannot_deliver && !s->has_tickets) {
+    if (ev->recv.cannot_deliver && s->kind != STREAM_TICKETS) {
         COUNT(c, tree_runs_refused);
         s->may_skip = false;
         tree_parent_offered(c, s, peer);

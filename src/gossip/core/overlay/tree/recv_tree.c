@@ -26,7 +26,9 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
 {
     const struct tree *t = c->mesh.tree;
 
-    s->has_tickets = (a->flags & HS_TREE_TICKETS) != 0;
+    s->kind = (a->flags & HS_TREE_TICKETS) != 0    ? STREAM_TICKETS
+              : hs_tree_has_counts(a->incarnation) ? STREAM_COUNTS
+                                                   : STREAM_MESSAGES;
     s->born_at = c->now.mono.ms - a->age_ms;
     s->active_at = c->now.mono.ms - a->idle_ms;
     if (s->born_at < t->owed_from || a->age_ms == UINT32_MAX) {
@@ -34,13 +36,13 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
         bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
         s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
         s->unknown = s->next > 0 ? t->open : 0;
-        if (s->next > 0 && !s->has_tickets)
+        if (s->next > 0 && s->kind == STREAM_MESSAGES)
             note_skip(c, s->active_at);
         bool is_idle = a->has_path && (a->flags & HS_TREE_IDLE) != 0;
 
         /* Without a reply, the peer offers the next message as it would to any node. */
         tree_owe_now(c, s, tree_listeners(c, s) & ~(is_idle ? peer_bit(peer) : 0));
-    } else if ((a->flags & (HS_TREE_TICKETS | HS_TREE_ENDED)) == 0) {
+    } else if (s->kind == STREAM_MESSAGES && (a->flags & HS_TREE_ENDED) == 0) {
         tree_report_if_abandoned(c, s);
     }
     return s;
@@ -54,7 +56,7 @@ static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_ann
 
     if (a->next <= s->next || s->runs_end != 0 || active_at >= c->mesh.tree->joined_at)
         return;
-    if (!s->has_tickets)
+    if (s->kind == STREAM_MESSAGES)
         note_skip(c, active_at);
     s->oldest = s->next = a->next;
     s->active_at = later(s->active_at, active_at);
@@ -85,9 +87,8 @@ static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
 {
     struct stream *s = tree_stream_find_exact(c->mesh.tree, a->key, a->incarnation);
     bool has_ended = (a->flags & HS_TREE_ENDED) != 0;
-    uint64_t own_key = tree_key_of(c, SELF);
 
-    if (a->key == own_key || a->key == ~own_key) {
+    if (tree_own_kind(c, a->key) != STREAM_KINDS) {
         if (s != NULL && is_own(c->mesh.tree, s) && a->next <= s->next && !has_ended)
             return s;
         if (!tree_own_heard(c, a) || c->own.is_copied)
@@ -124,7 +125,7 @@ static void adopt(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t p
     if (c->now.mono.ms - p->moved_at >= DROPPED_MS)
         p->in_flight = 0;
     t->backlog |= peer_bit(peer);
-    t->sources[s->has_tickets].is_shared |= is_own(t, s);
+    t->sources[s->kind].is_shared |= is_own(t, s);
     /* Tell the peer that those messages are gone, or tell it the path before the messages. */
     if (position < s->oldest || (t->reads_paths & ~s->told & peer_bit(peer)) != 0)
         tree_owe_now(c, s, peer_bit(peer));

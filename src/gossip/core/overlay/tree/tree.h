@@ -58,6 +58,13 @@ struct gap {
     uint8_t tries;    /* repair requests since this node was last up to date */
 };
 
+enum stream_kind {
+    STREAM_MESSAGES, /* of clients; only their loss is reported */
+    STREAM_TICKETS,  /* requests for a large send window (tree_tickets.c) */
+    STREAM_COUNTS,   /* the asks of counts (counts.h), which limit their own rate */
+    STREAM_KINDS,
+};
+
 struct stream {
     uint64_t key, incarnation;
     uint64_t oldest, next;           /* this node holds the messages in [oldest, next) */
@@ -94,6 +101,7 @@ struct stream {
     uint32_t path;              /* on which this node got the last message (tree_paths.c) */
     uint32_t chain;             /* 1 + index of the next stream in the hash bucket */
     uint8_t parent, standby;
+    uint8_t kind;      /* enum stream_kind */
     bool is_listed;    /* the stream is in tree.listed */
     bool is_entering;  /* the stream is in tree.entering */
     bool was_heavy;    /* the stream was major at its last run (tree_activity.c) */
@@ -101,7 +109,6 @@ struct stream {
     bool owes_notice;  /* a run is awaited from another zone, and this zone has had no notice */
     bool asks_resend;  /* the next announcement asks the parent to retransmit */
     bool may_skip;     /* treat messages missing before the parent's next batch as lost */
-    bool has_tickets;  /* carries send window requests (tree_tickets.c), not client messages */
     bool has_ended;    /* only the final position is kept, so lagging nodes can detect loss */
     struct hs_node_id publisher; /* all zeros until the publisher is removed from the cluster */
     struct edge edges[PEERS_MAX];
@@ -144,7 +151,7 @@ struct tree_peer {
     bool owes_receiving; /* set HS_TREE_RECEIVING in the next frame to the peer */
 };
 
-/* A stream that this node publishes: either client messages or send window requests. */
+/* A stream that this node publishes. */
 struct source_stream {
     uint64_t incarnation_min;   /* exceeds every incarnation of earlier processes with this ID */
     uint64_t first_incarnation; /* of the present stream, before any renaming */
@@ -250,8 +257,8 @@ struct tree {
     bool is_flushing;  /* shutdown waits for peers to fetch messages (HS_CMD_FLUSH) */
     struct tree_peer peers[PEERS_MAX];
 
-    struct source_stream sources[2]; /* [0] client messages, [1] send window requests */
-    uint64_t published;              /* total bytes that this node has published */
+    struct source_stream sources[STREAM_KINDS];
+    uint64_t published; /* total bytes that this node has published */
     uint64_t published_at_mark[MARKS];
     uint64_t confirmed;           /* some peer has this node's messages below this number */
     uint64_t load_at_mark[MARKS]; /* the runs of all streams until then (tree_pace.c) */
@@ -312,24 +319,24 @@ static inline int64_t tree_slack_ms(const struct hs_core *c)
     return sooner(4 * c->delay.ms, SLACK_MAX_MS);
 }
 
-static inline struct stream *source_of(const struct tree *t, bool has_tickets)
+static inline struct stream *source_of(const struct tree *t, enum stream_kind kind)
 {
-    uint32_t place = t->sources[has_tickets].place;
+    uint32_t place = t->sources[kind].place;
 
     return place == 0 ? NULL : &t->streams[place - 1];
 }
 
 static inline struct stream *own_stream(const struct tree *t)
 {
-    return source_of(t, false);
+    return source_of(t, STREAM_MESSAGES);
 }
 
 static inline bool is_own(const struct tree *t, const struct stream *s)
 {
-    return s == source_of(t, s->has_tickets);
+    return s == source_of(t, s->kind);
 }
 
-/* The ID hash that identifies a member's message stream. The member's ticket stream uses ~key. */
+/* The ID hash that identifies a member's message stream. */
 static inline uint64_t tree_key_of(const struct hs_core *c, uint16_t node)
 {
     return hs_wire_id_hash(0, c->hot[node].id.hex);
@@ -341,10 +348,18 @@ static inline bool tree_is_of_process(uint64_t incarnation, uint32_t process)
     return process != 0 && incarnation % PROCESS_TAGS == process % PROCESS_TAGS;
 }
 
+/* The key of a member's stream of this kind. */
+static inline uint64_t tree_key_for(uint64_t key, enum stream_kind kind)
+{
+    return kind == STREAM_TICKETS ? ~key : kind == STREAM_COUNTS ? key + HS_TREE_COUNTS_STEP : key;
+}
+
 /* The key of the stream's publisher. */
 static inline uint64_t tree_origin_of(const struct stream *s)
 {
-    return s->has_tickets ? ~s->key : s->key;
+    if (s->kind == STREAM_COUNTS)
+        return s->key - HS_TREE_COUNTS_STEP;
+    return s->kind == STREAM_TICKETS ? ~s->key : s->key;
 }
 
 /* Returns the node index of the stream's publisher, or NIL16 if the publisher is not a member. */
@@ -546,7 +561,10 @@ int64_t tree_batch_due_at(const struct hs_core *c);
 void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint32_t n,
                       struct hs_ask_mark ask);
 bool tree_may_be_echo(const struct hs_core *c, const struct stream *s);
+enum stream_kind tree_own_kind(const struct hs_core *c, uint64_t key);
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
+void tree_publish_count(struct hs_core *c, const struct hs_publish *message,
+                        struct hs_ask_mark ask);
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket);
 
 /* tree_asks.c */

@@ -61,7 +61,7 @@ void tree_activity_count(struct hs_core *c, struct stream *s, uint32_t len)
     s->was_heavy = tree_is_major(t, s) || weight >= MAJOR_WEIGHT || len >= LONG_RUN_BYTES;
     s->weightless_at = t->runs_end + (uint64_t)weight;
     tree_activity_review(c);
-    t->activity.streams_n += !s->has_tickets && s->counted_in != t->activity.since;
+    t->activity.streams_n += s->kind != STREAM_TICKETS && s->counted_in != t->activity.since;
     s->counted_in = t->activity.since;
 }
 

@@ -59,7 +59,7 @@ static uint32_t put_full(struct hs_core *c, struct stream *s, uint32_t peer, uin
         a.idle_ms = (uint32_t)sooner(c->now.mono.ms - s->active_at, UINT32_MAX);
     }
     a.flags |= s->has_ended ? HS_TREE_ENDED : 0;
-    a.flags |= s->has_tickets ? HS_TREE_TICKETS : 0;
+    a.flags |= s->kind == STREAM_TICKETS ? HS_TREE_TICKETS : 0;
     a.flags |= (s->asked & bit) != 0 ? HS_TREE_ASK : 0;
     s->asked &= ~bit;
     s->told |= t->reads_paths & bit;

@@ -46,9 +46,16 @@ struct hs_ask_item hs_core_own_item(const struct hs_core *c)
     return (struct hs_ask_item){.key = tree_key_of(c, SELF), .process = c->own.process};
 }
 
-struct hs_ask_id hs_core_last_message(const struct hs_core *c)
+static const struct stream *asking_stream(const struct hs_core *c, bool is_count)
 {
-    const struct stream *s = c->mesh.tree == NULL ? NULL : own_stream(c->mesh.tree);
+    const struct tree *t = c->mesh.tree;
+
+    return t == NULL ? NULL : source_of(t, is_count ? STREAM_COUNTS : STREAM_MESSAGES);
+}
+
+struct hs_ask_id hs_core_last_message(const struct hs_core *c, bool is_count)
+{
+    const struct stream *s = asking_stream(c, is_count);
 
     return s == NULL ? (struct hs_ask_id){0}
                      : (struct hs_ask_id){s->key, s->incarnation, s->next - 1};
@@ -56,10 +63,10 @@ struct hs_ask_id hs_core_last_message(const struct hs_core *c)
 
 uint64_t hs_core_own_incarnation(const struct hs_core *c, const struct hs_ask_id *id)
 {
-    const struct stream *s = c->mesh.tree == NULL ? NULL : own_stream(c->mesh.tree);
+    const struct stream *s = asking_stream(c, hs_tree_has_counts(id->incarnation));
 
     return s != NULL && s->key == id->key &&
-                   id->incarnation >= c->mesh.tree->sources[false].first_incarnation
+                   id->incarnation >= c->mesh.tree->sources[s->kind].first_incarnation
                ? s->incarnation
                : id->incarnation;
 }

@@ -66,6 +66,10 @@ void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
     struct tree *t = c->mesh.tree;
     int64_t now = c->now.mono.ms;
 
+    if (cmd->publish.ask.is_count) {
+        tree_publish_count(c, cmd->publish.v, cmd->publish.ask);
+        return;
+    }
     linger_count(&t->publishing, now, c->conf.linger_ms, c->own.process);
     int64_t busy_until = may_wait(c) ? t->publishing.busy_until : 0;
     bool may_join = cmd->publish.ask.timeout_ms == 0 && has_room(c, cmd);

@@ -50,7 +50,7 @@ static bool may_be_needed(const struct hs_core *c, const struct block *b)
         if (s == NULL || run_at(t, seq)->end <= s->stable)
             continue;
         bool is_kept = t->blocks_n <= BLOCKS_KEPT;
-        if (is_kept && !s->has_tickets) /* the last ticket never falls below s->stable */
+        if (is_kept && s->kind == STREAM_MESSAGES) /* the others never fall below s->stable */
             return true;
         uint32_t others = is_kept ? 0 : t->open & ~t->remote;
 

@@ -32,7 +32,7 @@ const struct hs_node_id *hs_core_slowest_peer(const struct hs_core *c, bool *is_
 /* A peer need not confirm the messages between two checkpoints. */
 static uint32_t lagging_child(const struct hs_core *c, const struct stream *s, int64_t ms)
 {
-    for (uint32_t left = s != NULL && !s->has_tickets ? s->children : 0; left != 0;) {
+    for (uint32_t left = s != NULL && s->kind != STREAM_TICKETS ? s->children : 0; left != 0;) {
         uint32_t peer = peers_pop(&left), missed_n = 0;
         while (missed_n < MARKS && s->edges[peer].next < s->marks[missed_n])
             missed_n++;

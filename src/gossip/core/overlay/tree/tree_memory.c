@@ -5,7 +5,7 @@
 #include "tree.h"
 
 enum { BLOCKS_MIN = 2 };       /* one block is dropped while the other is filled */
-enum { STREAMS_PER_NODE = 3 }; /* client messages, send window requests, and one ended stream */
+enum { STREAMS_PER_NODE = 3 }; /* few members have every kind of stream, and an ended stream too */
 
 _Static_assert(STREAMS_PER_NODE *HS_NODES_MAX <= UINT16_MAX, "a run names its stream in 16 bits");
 

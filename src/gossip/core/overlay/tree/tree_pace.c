@@ -161,7 +161,7 @@ bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
 {
     struct tree *t = c->mesh.tree;
 
-    if (!s->has_tickets) {
+    if (s->kind != STREAM_TICKETS) {
         bool begins_turn = t->window.state == TURN_HELD && t->published == t->window.bytes_from;
         t->published += len + HS_RUN_COST;
         uint64_t unmarked = t->published - t->published_at_mark[0];
@@ -212,7 +212,7 @@ bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
         return false;
     tree_pace_lows(c, s, lows);
     /* While the whole subtree keeps up, one report per checkpoint is enough. */
-    bool has_straggler = is_tick || s->has_tickets || lows[0] < s->marks[MARKS / 2];
+    bool has_straggler = is_tick || s->kind == STREAM_TICKETS || lows[0] < s->marks[MARKS / 2];
     uint64_t due = due_position(c->mesh.tree, s, s->parent);
 
     if (lows[0] >= due && s->reported[0] >= due && due < s->next &&
@@ -307,8 +307,8 @@ bool tree_pace_has_spread(const struct hs_core *c, const struct stream *s, uint6
     tree_pace_lows(c, s, lows);
     if (bulk_of(c, lows) < position)
         return false;
-    return lows[0] >= position || s->has_tickets || g->is_too_slow || s->next < g->allowed ||
-           c->now.mono.ms - g->since >= straggler_ms(c);
+    return lows[0] >= position || s->kind == STREAM_TICKETS || g->is_too_slow ||
+           s->next < g->allowed || c->now.mono.ms - g->since >= straggler_ms(c);
 }
 
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len)

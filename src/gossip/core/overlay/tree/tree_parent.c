@@ -119,7 +119,7 @@ static void await_repair(struct hs_core *c, struct stream *s)
  * it. In a new tree among many, the offers of the first message carry that news. */
 static void announce_attachment(struct hs_core *c, struct stream *s)
 {
-    if (s->next == 0 && !s->has_tickets && tree_is_one_of_many(c->mesh.tree, s))
+    if (s->next == 0 && s->kind != STREAM_TICKETS && tree_is_one_of_many(c->mesh.tree, s))
         tree_owe_soon(c, s, tree_listeners(c, s));
     else
         tree_owe_now(c, s, tree_listeners(c, s));

@@ -33,7 +33,7 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         s->served &= ~bit;
         s->heard &= ~bit;
         /* A ticket must await even a guess, or too many publishers would take a turn at once. */
-        s->unknown |= s->next > 0 && !s->has_tickets ? bit : 0;
+        s->unknown |= s->next > 0 && s->kind != STREAM_TICKETS ? bit : 0;
         s->attached &= ~bit;
         s->told &= ~bit;
         s->covered &= ~bit;

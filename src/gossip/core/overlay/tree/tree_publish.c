@@ -9,12 +9,17 @@ static const uint64_t INCARNATION_MAX = HS_TREE_NUMBER_MAX - 2 * (uint64_t)PROCE
 /* Returns a stream generation number based on the clock. In fleet mode the low bits identify the
  * process, because nodes cloned with the same ID may start in the same millisecond.
  */
-static uint64_t next_incarnation(const struct hs_core *c, const struct source_stream *source)
+static uint64_t next_incarnation(const struct hs_core *c, enum stream_kind kind)
 {
+    const struct source_stream *source = &c->mesh.tree->sources[kind];
     int64_t tags = core_may_have_clones(c) ? PROCESS_TAGS : 1;
     int64_t min = ((int64_t)source->incarnation_min + tags - 1) / tags;
+    int64_t clock = later(c->now.wall.ms, 1);
 
-    return (uint64_t)(later(later(c->now.wall.ms, 1), min) * tags + c->own.process % tags);
+    if (kind == STREAM_COUNTS)
+        clock =
+            (int64_t)(HS_TREE_COUNTS_BASE + (uint64_t)(clock * tags) % HS_TREE_COUNTS_SPAN) / tags;
+    return (uint64_t)(later(clock, min) * tags + c->own.process % tags);
 }
 
 /* Whether this node may have published the stream before a restart, and so may have delivered it.
@@ -32,25 +37,23 @@ bool tree_may_be_echo(const struct hs_core *c, const struct stream *s)
 }
 
 /* Returns the stream for this node's next message, and starts a new stream if necessary. */
-static struct stream *open_source(struct hs_core *c, bool has_tickets)
+static struct stream *open_source(struct hs_core *c, enum stream_kind kind)
 {
     struct tree *t = c->mesh.tree;
-    struct source_stream *source = &t->sources[has_tickets];
-    struct stream *s = source_of(t, has_tickets);
+    struct source_stream *source = &t->sources[kind];
+    struct stream *s = source_of(t, kind);
 
     if (s != NULL && s->incarnation >= source->incarnation_min)
         return s;
-    uint64_t key = tree_key_of(c, SELF);
-
-    s = tree_stream_start(c, has_tickets ? ~key : key, next_incarnation(c, source));
-    s->has_tickets = has_tickets;
+    s = tree_stream_start(c, tree_key_for(tree_key_of(c, SELF), kind), next_incarnation(c, kind));
+    s->kind = (uint8_t)kind;
     s->path = HS_PATH_PUBLISHER;
     source->place = (uint32_t)(s - t->streams) + 1;
     source->first_incarnation = s->incarnation;
     source->is_shared = false;
-    if (!has_tickets)
+    if (kind == STREAM_MESSAGES)
         t->confirmed = t->window.last_mark = 0;
-    if (!has_tickets && core_may_have_clones(c)) {
+    if (kind == STREAM_MESSAGES && core_may_have_clones(c)) {
         c->saves.members_n = 0; /* core_tree_open_stream() is saved at once */
         core_want_sync(c);
     }
@@ -71,7 +74,7 @@ static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs
     uint8_t *frame = tree_buffer_append(c, s, len, run.first + run.messages_n, run.messages_n);
 
     tree_stream_advance(c, s, run.first + run.messages_n, len);
-    run.is_marked = tree_pace_published(c, s, len);
+    run.is_marked = s->kind != STREAM_COUNTS && tree_pace_published(c, s, len);
     hs_wire_build_run(frame, &run, messages);
     tree_fingerprint_add(c->mesh.tree, frame);
     return run.messages_n;
@@ -81,7 +84,7 @@ void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint
                       struct hs_ask_mark ask)
 {
     struct tree *t = c->mesh.tree;
-    struct stream *s = open_source(c, false);
+    struct stream *s = open_source(c, STREAM_MESSAGES);
 
     tree_pace_watch(c);
     tree_stable_update(c, s);
@@ -93,9 +96,18 @@ void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint
     }
 }
 
+void tree_publish_count(struct hs_core *c, const struct hs_publish *message, struct hs_ask_mark ask)
+{
+    struct tree *t = c->mesh.tree;
+    struct stream *s = open_source(c, STREAM_COUNTS);
+
+    publish_run(c, s, message, 1);
+    hs_wire_mark_ask(t->bytes + run_at(t, s->runs_end - 1)->off, ask);
+}
+
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket)
 {
-    struct stream *s = open_source(c, true);
+    struct stream *s = open_source(c, STREAM_TICKETS);
     uint8_t bytes[sizeof(ticket)];
 
     hs_put64(bytes, ticket);
@@ -110,7 +122,7 @@ void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n)
 {
     const struct stream *s = own_stream(c->mesh.tree);
 
-    c->mesh.tree->sources[false].is_shared = true;
+    c->mesh.tree->sources[STREAM_MESSAGES].is_shared = true;
     for (uint32_t i = 0; i < n; i++, frames += hs_get32(frames + HS_OFF_TOTLEN)) {
         frames[HS_OFF_MESH] = HS_MESH_SPARSE; /* or 1.10.0 delivers the message twice */
         hs_put64(frames + HS_OFF_PUBLISH_INCARNATION, s->incarnation);
@@ -123,7 +135,7 @@ static void rename_own(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
 
-    s->incarnation = next_incarnation(c, &t->sources[s->has_tickets]);
+    s->incarnation = next_incarnation(c, s->kind);
     for (uint64_t end = s->runs_end; end > t->runs_from; end = run_at(t, end - 1)->previous)
         hs_put64(t->bytes + run_at(t, end - 1)->off + HS_OFF_RUN_INCARNATION, s->incarnation);
     s->heard = 0; /* their brief announcements are about another incarnation */
@@ -134,7 +146,7 @@ static void rename_own(struct hs_core *c, struct stream *s)
 static void end_source(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
-    struct source_stream *source = &t->sources[s->has_tickets];
+    struct source_stream *source = &t->sources[s->kind];
 
     source->place = 0;
     if (source->incarnation_min <= s->incarnation)
@@ -154,8 +166,19 @@ static bool is_unwritten(const struct hs_core *c, const struct hs_announcement *
         return false;
     if (s != NULL && s->incarnation == a->incarnation)
         return a->next > s->next;
-    return a->incarnation >= t->sources[false].incarnation_min &&
+    return a->incarnation >= t->sources[STREAM_MESSAGES].incarnation_min &&
            (int64_t)(a->incarnation / PROCESS_TAGS) > joined_wall_ms;
+}
+
+/* The kind of this node's stream with this key, or STREAM_KINDS for another node's key. */
+enum stream_kind tree_own_kind(const struct hs_core *c, uint64_t key)
+{
+    uint64_t own_key = tree_key_of(c, SELF);
+    enum stream_kind kind = STREAM_MESSAGES;
+
+    while (kind < STREAM_KINDS && tree_key_for(own_key, kind) != key)
+        kind++;
+    return kind;
 }
 
 /* A peer announces a stream of another process with this node's ID: a predecessor or a clone. Peers
@@ -163,24 +186,25 @@ static bool is_unwritten(const struct hs_core *c, const struct hs_announcement *
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a)
 {
     struct tree *t = c->mesh.tree;
-    bool has_tickets = a->key != tree_key_of(c, SELF);
+    enum stream_kind kind = tree_own_kind(c, a->key);
     bool is_predecessor = c->now.mono.ms - a->age_ms <= c->state.started_at;
-    struct source_stream *source = &t->sources[has_tickets];
-    struct stream *s = source_of(t, has_tickets);
+    struct source_stream *source = &t->sources[kind];
+    struct stream *s = source_of(t, kind);
 
     if (a->incarnation >= INCARNATION_MAX)
         return false;
-    if (!has_tickets && is_unwritten(c, a))
+    if (kind == STREAM_MESSAGES && is_unwritten(c, a))
         c->own.is_copied = true;
     if (a->incarnation >= source->incarnation_min)
         source->incarnation_min = a->incarnation + 1;
     if (s == NULL || s->incarnation >= source->incarnation_min)
-        return !has_tickets;
-    if (!source->is_shared && (has_tickets || is_predecessor))
+        return kind == STREAM_MESSAGES;
+    if (!source->is_shared && (kind != STREAM_MESSAGES || is_predecessor))
         rename_own(c, s);
-    else if (!has_tickets && !c->own.is_copied) /* otherwise fleet_renew_process() ends it */
+    else if (kind == STREAM_MESSAGES &&
+             !c->own.is_copied) /* otherwise fleet_renew_process() ends it */
         end_source(c, s);
-    return !has_tickets;
+    return kind == STREAM_MESSAGES;
 }
 
 /* Ends this node's own streams, because another process has used their names. */
@@ -192,8 +216,9 @@ void core_tree_end_own(struct hs_core *c)
         c->own.predecessor = HS_PREDECESSOR_INTERRUPTED;
         end_source(c, own_stream(t));
     }
-    if (source_of(t, true) != NULL)
-        end_source(c, source_of(t, true));
+    for (enum stream_kind kind = STREAM_TICKETS; kind < STREAM_KINDS; kind++)
+        if (source_of(t, kind) != NULL)
+            end_source(c, source_of(t, kind));
     t->window.state = TURN_NONE;
     if (t->streams_n > 0) /* that process's messages have passed for this node's own */
         core_tree_may_have_missed(c, NIL16);
@@ -244,5 +269,5 @@ void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved)
     s->oldest = s->next = saved->messages_n;
     s->born_at = saved_at(c, saved->first_ms);
     s->active_at = saved_at(c, saved->last_ms);
-    c->mesh.tree->sources[false].incarnation_min = s->incarnation + 1;
+    c->mesh.tree->sources[STREAM_MESSAGES].incarnation_min = s->incarnation + 1;
 }

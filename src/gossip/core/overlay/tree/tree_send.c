@@ -47,7 +47,7 @@ static void offer_run(struct hs_core *c, uint32_t peer, uint64_t seq)
         p->waits_at = t->stored;
     p->in_flight += r->len + HS_RUN_COST;
     p->moved_at = c->now.mono.ms;
-    c->sent[HS_MSG_PUBLISH] += s->has_tickets ? 0 : r->messages_n;
+    c->sent[HS_MSG_PUBLISH] += s->kind == STREAM_TICKETS ? 0 : r->messages_n;
 }
 
 static void relay(struct hs_core *c, uint32_t peer, uint32_t actions_max)

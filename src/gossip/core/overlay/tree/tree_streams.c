@@ -74,7 +74,7 @@ static struct stream *find_idlest(const struct hs_core *c)
     struct stream *idlest[2] = {NULL, NULL};
 
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
-        bool is_needed = !s->has_ended && !s->has_tickets && s->publisher.hex[0] == '\0';
+        bool is_needed = !s->has_ended && s->kind == STREAM_MESSAGES && s->publisher.hex[0] == '\0';
         is_needed = is_needed || c->now.mono.ms - s->active_at < RETENTION_MS;
         if (!is_own(t, s) &&
             (idlest[is_needed] == NULL || s->active_at < idlest[is_needed]->active_at))
@@ -96,7 +96,8 @@ static void forget(struct hs_core *c, struct stream *s)
     tree_stream_skip(c, s, s->highest);
     t->losses.merged_n += s->missed_n;
     /* If a peer announces the stream again, its messages must not be delivered twice. */
-    t->owed_from = later(t->owed_from, sooner(s->born_at + RETENTION_MS, c->now.mono.ms));
+    if (s->kind != STREAM_COUNTS)
+        t->owed_from = later(t->owed_from, sooner(s->born_at + RETENTION_MS, c->now.mono.ms));
 }
 
 static struct stream *take_place(struct hs_core *c)
@@ -174,7 +175,7 @@ void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
 {
     if (position <= s->next)
         return;
-    tree_stream_lose(c, s, s->has_tickets ? 0 : position - s->next);
+    tree_stream_lose(c, s, s->kind == STREAM_MESSAGES ? position - s->next : 0);
     s->oldest = s->next = position;
     s->ticket = 0;
     s->active_at = c->now.mono.ms;

@@ -75,7 +75,7 @@ static void count_tickets(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
     struct window_turn *w = &t->window;
-    struct stream *own = source_of(t, true), *lowest[TURNS_MAX] = {NULL};
+    struct stream *own = source_of(t, STREAM_TICKETS), *lowest[TURNS_MAX] = {NULL};
 
     if (!w->is_count_due)
         return;
@@ -130,7 +130,7 @@ void tree_ticket_review(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
     struct window_turn *w = &t->window;
-    const struct stream *tickets = source_of(t, true), *messages = own_stream(t);
+    const struct stream *tickets = source_of(t, STREAM_TICKETS), *messages = own_stream(t);
 
     count_tickets(c);
     if (w->state == TURN_NONE)
