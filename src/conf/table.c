@@ -617,7 +617,8 @@ const struct conf_row conf_table[] = {
           "Networks to and from which this node has bus links: CIDR ranges or 'private'. This host "
           "is always allowed, and a change closes the links that it excludes. 'auto' dials any "
           "address, and accepts 'private', or any address with tls-cluster or cluster-key-file. "
-          "Without either, a fleet member whose bus listens beyond loopback refuses 'auto'."),
+          "Without either, a node with fleet, cluster-name, monitor or agent-for refuses 'auto' if "
+          "its bus listens beyond loopback."),
     YES_NO(SERVER, CONF_OURS, "tls-cluster-verify-node-id", NULL, verify_node_id, "no", LIVE,
            "Require a peer's certificate to contain its node ID as the CN or a DNS name."),
     NUMBER(SERVER, CONF_OURS, "cluster-links-per-address", NULL, links_per_address, 0, INT32_MAX,

@@ -28,7 +28,7 @@ static const struct {
     {"--metrics-user=me", "metrics-user and metrics-password go together"},
     {"--metrics-tls=yes", "metrics-tls: TLS needs a certificate"},
     {"--guard-fence-script=fence", "guard-fence-script 'fence': give the whole path"},
-    {"--agent-for=7000", NULL},
+    {"--agent-for=7000", "agent-for: without a key"},
     {"--agent-for=6379", "agent-for 6379: hearsayd itself would listen on that port"},
     {"--agent-fence=nftables", "agent-fence needs agent-for"},
     {"--notification-script=/bin/sh", NULL},
