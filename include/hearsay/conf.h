@@ -472,7 +472,7 @@ int hs_conf_set(struct hs_conf *c, uint32_t i, const char *value, size_t n, char
 
 enum {
     HS_USER_NAME_LEN = 128,
-    HS_USER_PART_LEN = 2048,
+    HS_USER_PART_LEN = 16384,
     HS_HASH_LEN = 65, /* SHA-256 in hexadecimal */
 };
 
@@ -491,6 +491,7 @@ enum { HS_USER_LEN = HS_USER_PARTS * HS_USER_PART_LEN + 32 };
 /* A parsed ACL user. Each part is a space-separated list. */
 struct hs_user {
     bool is_on;
+    bool takes_more_keys; /* after %RW~*, the servers accept further patterns */
     char part[HS_USER_PARTS][HS_USER_PART_LEN];
 };
 

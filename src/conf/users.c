@@ -50,7 +50,7 @@ static bool drop(char *part, const char *word)
 
 static const char syntax[] = "Syntax error";
 static const char part_full[] =
-    "a user's commands take 2047 characters at most, as do its passwords, key patterns, channels "
+    "a user's commands take 16383 characters at most, as do its passwords, key patterns, channels "
     "and selectors: name categories (+@read) instead of commands, or wider patterns";
 
 /* NULL, or why it cannot be: as all that return a text here. */
@@ -79,7 +79,7 @@ static void set(char part[HS_USER_PART_LEN], const char *word)
 
 void hs_user_reset(struct hs_user *u)
 {
-    u->is_on = false;
+    u->is_on = u->takes_more_keys = false;
     for (int i = 0; i < HS_USER_PARTS; i++)
         u->part[i][0] = '\0';
     set(u->part[HS_USER_COMMANDS], "-@all");
@@ -163,6 +163,8 @@ static const char *apply_pattern(struct hs_user *u, const char *rule)
         return syntax;
     if (rule[0] == '%' && (for_n == 0 || for_n > 2 || rule[1 + for_n] != '~'))
         return syntax;
+    if (!is_channel && u->takes_more_keys && strcmp(part, "~*") == 0)
+        return NULL;
     if (strcmp(part, is_channel ? "&*" : "~*") == 0)
         return is_channel
                    ? "Adding a pattern after the * pattern (or the 'allchannels' flag) is not "
@@ -172,8 +174,10 @@ static const char *apply_pattern(struct hs_user *u, const char *rule)
                    : "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid "
                      "and does not have any effect. Try 'resetkeys' to start with an empty list "
                      "of patterns";
-    if (for_n == 2 && strcmp(rule + 3, "~*") == 0)
+    if (for_n == 2 && strcmp(rule + 3, "~*") == 0) {
         set(part, "~*");
+        u->takes_more_keys = true;
+    }
     return add(part, rule + (for_n == 2 ? 3 : 0));
 }
 
@@ -276,15 +280,19 @@ static bool apply_all(struct hs_user *u, const char *rules)
     return true;
 }
 
+/* Too large for a stack. */
+struct user_text {
+    char text[HS_USER_LEN], again[HS_USER_LEN];
+    struct hs_user parsed;
+};
+
 /* Only such a text is kept: a rule with blanks may mean something else word by word. */
-static bool reads_back(const char *text)
+static bool reads_back(struct user_text *t)
 {
-    struct hs_user u;
-    char again[HS_USER_LEN];
-    if (!apply_all(&u, text))
+    if (!apply_all(&t->parsed, t->text))
         return false;
-    hs_user_text(&u, again);
-    return strcmp(again, text) == 0;
+    hs_user_text(&t->parsed, t->again);
+    return strcmp(t->again, t->text) == 0;
 }
 
 static bool is_default(const char *name, size_t n)
@@ -341,12 +349,12 @@ static uint32_t users_n(const struct hs_conf *c)
     return n;
 }
 
-const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const struct hs_user *u)
+static const char *put(struct hs_conf *c, const char *name, size_t n, const struct hs_user *u,
+                       struct user_text *t)
 {
-    char text[HS_USER_LEN];
     char *line = find_line(c->users, name, n);
     size_t old_n = *line == '\0' ? 0 : line_len(line);
-    size_t new_n = n + 1 + hs_user_text(u, text) + 1;
+    size_t new_n = n + 1 + hs_user_text(u, t->text) + 1;
     for (size_t i = 0; i < n; i++)
         if (isspace((unsigned char)name[i]) || name[i] == '\0')
             return "Usernames can't contain spaces or null characters";
@@ -354,7 +362,7 @@ const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const str
         return "a user name must have 1 to 127 characters";
     if (!is_whole(u))
         return "Unmatched parenthesis in acl selector";
-    if (!reads_back(text))
+    if (!reads_back(t))
         return syntax;
     if (old_n == 0 && users_n(c) == HS_USERS_MAX)
         return "there is room for 1024 users: delete one first (ACL DELUSER, or its 'user' line)";
@@ -364,7 +372,15 @@ const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const str
     memmove(line + new_n, line + old_n, strlen(line + old_n) + 1);
     memcpy(line, name, n);
     line[n] = ' ';
-    memcpy(line + n + 1, text, new_n - n - 2);
+    memcpy(line + n + 1, t->text, new_n - n - 2);
     line[new_n - 1] = '\n';
     return NULL;
+}
+
+const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const struct hs_user *u)
+{
+    struct user_text *t = hs_alloc_raw(sizeof(*t));
+    const char *why = t != NULL ? put(c, name, n, u, t) : "out of memory";
+    hs_free(t);
+    return why;
 }

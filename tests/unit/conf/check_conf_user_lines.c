@@ -104,11 +104,11 @@ END_TEST
 
 START_TEST(a_line_has_room_for_many_rules_and_a_limit)
 {
-    static char text[40000] = "user app on >pw";
+    static char text[4 * HS_USER_LEN] = "user app on >pw";
     for (int i = 0; i < 300; i++)
         snprintf(text + strlen(text), 8, " ~k%d", i);
     ck_assert_int_eq(LOAD("--aclfile", (char *)file("users.acl", text)), 0);
-    memset(text + strlen(text), 'x', 30000);
+    memset(text + strlen(text), 'x', (size_t)3 * HS_USER_LEN);
     ck_assert_int_eq(LOAD("--aclfile", (char *)file("users.acl", text)), -1);
     assert_why("users.acl:1: a line of more than");
 }

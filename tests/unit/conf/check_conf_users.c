@@ -132,11 +132,11 @@ START_TEST(there_is_room_for_so_many_users_and_rules)
     char longer[HS_USER_PART_LEN + 2];
     memset(longer, '~', sizeof(longer) - 1);
     longer[sizeof(longer) - 1] = '\0';
-    ck_assert_ptr_nonnull(strstr(set_user("user1", longer), "2047 characters"));
+    ck_assert_ptr_nonnull(strstr(set_user("user1", longer), "16383 characters"));
     memset(rule, 'x', sizeof(rule));
     rule[0] = '~';
     rule[sizeof(rule) - 1] = '\0';
-    ck_assert_ptr_nonnull(strstr(set_user("user1", rule), "2047 characters"));
+    ck_assert_ptr_nonnull(strstr(set_user("user1", rule), "16383 characters"));
     rule[sizeof(rule) - 2] = '\0';
     int fit = 0;
     const char *why = NULL;
@@ -159,16 +159,29 @@ START_TEST(a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_d
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
     assert_why("main.conf:1025: user 'u1024': there is room for 1024 users: delete one first");
     to = text + sprintf(text, "user u on");
-    for (int i = 0; i < 200; i++)
+    for (int i = 0; i < 1000; i++)
         to += sprintf(to, " ~key:pattern-%d", i);
-    ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
-    assert_why("main.conf:1: user 'u', rule '~key:pattern-126': a user's commands take 2047 "
+    ck_assert_int_eq(LOAD("--aclfile", (char *)file("users.acl", text)), -1);
+    assert_why("users.acl:1: user 'u', rule '~key:pattern-970': a user's commands take 16383 "
                "characters at most");
     to = text;
     for (int i = 0; i < 65; i++)
         to += sprintf(to, "user u%d ~%02000d\n", i, i);
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
     assert_why("main.conf:65: user 'u64': the names and rules of all users take 131071 characters");
+}
+END_TEST
+
+START_TEST(long_lines_and_patterns_that_the_servers_accept_load)
+{
+    static char text[32768];
+    char *to = text + sprintf(text, "user all on %%RW~* ~a %%R~b\nuser u on");
+    for (int i = 0; i < 900; i++)
+        to += sprintf(to, " ~key:pattern-%d", i);
+    for (int i = 0; i < 200; i++)
+        to += sprintf(to, " >password-%d", i);
+    ck_assert_msg(LOAD("--aclfile", (char *)file("users.acl", text)) == 0, "%s", result.why);
+    ck_assert(conf_has_user(&conf, "all on ~* resetchannels -@all\n"));
 }
 END_TEST
 
@@ -301,6 +314,7 @@ int main(void)
     tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
     LOOP(rules_are_shown_as_stock_servers_show_them, valid);
     LOOP(a_wrong_rule_is_refused, wrong);
+    tcase_add_test(t, long_lines_and_patterns_that_the_servers_accept_load);
     tcase_add_test(t, a_rule_with_blanks_is_refused_where_it_means_something);
     tcase_add_test(t, names_of_users_are_words);
     tcase_add_test(t, there_is_room_for_so_many_users_and_rules);
