@@ -58,7 +58,7 @@ enum hs_cmd_type {
     HS_CMD_DEFINITIONS_SEND,
     HS_CMD_DEFINITIONS_KNOWN, /* marks the member as changed */
     HS_CMD_RESTORE,           /* the local store's data is intended, although replicas are ahead */
-    HS_CMD_DEFAULT_TAGS,      /* tags, which replace all defaults; gets no reply */
+    HS_CMD_FILE_TAGS, /* tag_layers, of which only `lines` and `meta` count; gets no reply */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -176,6 +176,7 @@ struct hs_cmd {
         bool has_backlog;       /* deliveries to local subscribers are piling up */
         bool is_stopping;       /* the process ends after the leave */
         struct hs_key_ids keys; /* the shared keys that this node has loaded */
+        const struct hs_tag_layers *tag_layers;
         const struct hs_offer *offer;
         bool is_drained;
         const char *self_report; /* the text of self_report.h */

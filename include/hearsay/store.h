@@ -60,13 +60,6 @@ enum hs_store_finding hs_store_found(const struct hs_store *s);
 /* Whether the last save was of a drained node, even if nodes.conf has since been lost. Blocks. */
 bool hs_store_has_drain_mark(const struct hs_store *s);
 
-/* Once, before the first save. Applies to the local node's stored tags whatever has changed in the
- * configured tags since the file was written. `boot` then borrows them from the store. */
-void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured);
-
-/* Any thread. Later saves record these as the configured tags. */
-void hs_store_set_configured_tags(struct hs_store *s, const char *configured);
-
 /* Owner thread: queues a save with the seq of HS_ACT_SAVE, and takes ownership of t. The save
  * replaces any queued save, and inherits its sync flag. Every save is flushed, but a save without
  * sync may wait until 100 ms after the previous save. */

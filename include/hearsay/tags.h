@@ -25,12 +25,6 @@ struct hs_tag {
     size_t key_n, value_n;
 };
 
-/* The defaults that a set has taken. */
-struct hs_default_tags {
-    char tags[HS_TAGS_SIZE];
-    uint32_t crowded_n; /* further defaults, for which the set had no room */
-};
-
 enum hs_tags_err {
     HS_TAGS_OK,
     HS_TAGS_BAD_KEY,   /* empty, or not made of letters, digits and -_.:/ */
@@ -57,9 +51,33 @@ enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag);
 enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others);
 /* Drops the keys of `others`, whatever their values. */
 void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others);
-/* Adds each of `offered` whose key and room are free. */
-struct hs_default_tags hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *offered);
-/* Applies the difference between the sets `before` and `after`. */
-enum hs_tags_err hs_tags_follow(char tags[HS_TAGS_SIZE], const char *before, const char *after);
+/* Drops each tag that `others` does not have with the same value. */
+void hs_tags_keep_common(char tags[HS_TAGS_SIZE], const char *others);
+/* Adds each of `offered` whose key and room are free. Returns how many had no room. */
+uint32_t hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *offered);
+
+/* ---- a node's own tags ---- */
+
+/* A higher layer wins both a key and the room: commands, then lines, then node_meta. */
+struct hs_tag_layers {
+    char commands[HS_TAGS_SIZE]; /* HEARSAY TAG SET */
+    char deleted[HS_TAGS_SIZE];  /* the lines that HEARSAY TAG DEL hides, until they change */
+    char lines[HS_TAGS_SIZE];    /* the configuration's */
+    char meta[HS_TAGS_SIZE];     /* Consul's node_meta */
+};
+
+struct hs_tag_sum {
+    char all[HS_TAGS_SIZE];
+    char chosen[HS_TAGS_SIZE];                /* without node_meta */
+    uint32_t crowded_lines_n, crowded_meta_n; /* tags for which no room is left */
+};
+
+struct hs_tag_sum hs_tag_layers_sum(const struct hs_tag_layers *l);
+/* HEARSAY TAG SET, which displaces only node_meta. After an error the layers are unchanged. */
+enum hs_tags_err hs_tag_layers_set(struct hs_tag_layers *l, const char *tags);
+/* HEARSAY TAG DEL. An entry of node_meta returns with the next hs_tag_layers_configure(). */
+void hs_tag_layers_delete(struct hs_tag_layers *l, const char *keys);
+/* Replaces the two layers that come from files. */
+void hs_tag_layers_configure(struct hs_tag_layers *l, const char *lines, const char *meta);
 
 #endif

@@ -259,12 +259,10 @@ struct hs_topo {
     uint32_t second_n;
     struct hs_topo_clock odd_clock;
     struct hs_topo_old_peer old_peer;
-    bool client_ips;       /* some node has a client_ipv4 or _ipv6 */
-    int64_t taken_ms;      /* Unix ms */
-    const char *kept_vars; /* unknown fields of the vars line, or NULL */
-    /* In nodes.conf only: the local node's configured tags when the file was written, or NULL. */
-    const char *configured_tags;
-    struct hs_default_tags defaults; /* among the local node's tags; at the boot, those to offer */
+    bool client_ips;                 /* some node has a client_ipv4 or _ipv6 */
+    int64_t taken_ms;                /* Unix ms */
+    const char *kept_vars;           /* unknown fields of the vars line, or NULL */
+    struct hs_tag_layers tag_layers; /* of the local node; a boot and a save use only these tags */
     struct hs_topo_stream last_stream; /* only in nodes.conf; zeros for none */
     char *strings;                     /* the block's string area */
     uint32_t strings_n, strings_max;

@@ -82,10 +82,8 @@ struct daemon {
     struct hs_conf conf;
     struct hs_conf_source source; /* after the start, only under hs_store_hold_tasks() */
     struct hs_conf_result loaded;
-    struct reloads *reloads;            /* NULL before the first reload */
-    char configured_tags[HS_TAGS_SIZE]; /* as of the last successful reload */
-    bool has_default_tags;              /* likewise */
-    char ordered_tags[2][HS_TAGS_SIZE]; /* lent to the owner thread */
+    struct reloads *reloads;              /* NULL before the first reload */
+    struct hs_tag_layers ordered_tags[2]; /* lent to the owner thread */
     uint32_t tag_orders_n;
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
     int parent_fd;                  /* daemonized: who waits for our start, or -1 */

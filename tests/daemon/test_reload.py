@@ -96,7 +96,10 @@ class Reload(Files):
         self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
         self.assertNotRegex(self.file.read_text(), "version 1|old")
         self.assertEqual(node.call("HEARSAY", "TAG", "SET", "version", "3"), "OK")
+        self.reload(node, "tag version 3\ntag new 1\n")  # the command's tag stays on top
+        self.wait(lambda: tags(other).get("new"))
         node.stop()
+        self.file.write_text("tag version 4\n")
         self.assertEqual(tags(node.start()), {"version": "3", "flag": "1", "live": "1"})
 
     def test_changes_that_need_a_restart_are_named_without_their_values(self):

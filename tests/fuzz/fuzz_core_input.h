@@ -213,8 +213,10 @@ static inline void command(struct run *r)
     ranges[1] = (struct hs_slot_range){b, b};
     if (cmd.type == HS_CMD_RESETSTAT && b >= 64) {
         cmd.type = b % 2 == 0 ? HS_CMD_TAGS_SET : HS_CMD_TAGS_DEL;
-        cmd.type = b % 8 == 7 ? HS_CMD_DEFAULT_TAGS : cmd.type;
         cmd.tags = b >= 160 ? "a=1\nb=2\n" : "a=3\n";
+        static const struct hs_tag_layers files[] = {{.lines = "a=1\n"}, {.meta = "a=2\nb=2\n"}};
+        if (b % 8 == 7)
+            cmd = (struct hs_cmd){HS_CMD_FILE_TAGS, cmd.token, .tag_layers = &files[b >= 160]};
     }
     if (cmd.type == HS_CMD_RESETSTAT && b >= 32)
         cmd = (struct hs_cmd){HS_CMD_DRAIN, cmd.token, .is_drained = b % 2 != 0};
@@ -232,7 +234,7 @@ static inline void command(struct run *r)
         }
     }
     r->step(r, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
-    if (cmd.type == HS_CMD_DEFAULT_TAGS)
+    if (cmd.type == HS_CMD_FILE_TAGS)
         HS_ASSERT(r->replies == 0);
     else
         HS_ASSERT(r->replies == 1 || (r->replies == 0 && r->save_seq > r->saved_seq));

@@ -20,7 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     size_t rest_n = n - (size_t)(rest - first), key_n = rest_n / 3;
     struct hs_tag tag = {rest, rest + key_n, key_n, rest_n - key_n};
     if (hs_tags_valid(rest, rest_n)) {
-        HS_ASSERT(hs_tags_follow(tags, first, rest) == HS_TAGS_OK);
+        hs_tags_keep_common(tags, rest);
+        HS_ASSERT(hs_tags_put_all(tags, rest) == HS_TAGS_OK);
         HS_ASSERT(strcmp(tags, rest) == 0);
         hs_tags_drop_all(tags, rest);
         HS_ASSERT(tags[0] == '\0');

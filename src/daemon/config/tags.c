@@ -1,82 +1,59 @@
-/* tags.c - applies the edits of the `tag` lines and the default tags, at the start and on SIGHUP.
+/* tags.c - gives the core the two layers of tags that come from files, at the start and on SIGHUP.
  *
- * A plug-in reads the default tags from Consul's node_meta.
+ * A plug-in reads the lowest layer from Consul's node_meta.
  */
 #include "daemon_int.h"
 
-static const char STALLED[] = "the owner thread is stalled";
-
-/* The tags of `tags` that `others` lacks: with any value, or with the same value. */
-static void subtract(char out[HS_TAGS_SIZE], const char *tags, const char *others, bool by_key)
+/* The operator would otherwise see an edit without any effect. */
+static void log_overridden(const struct hs_tag_layers *l)
 {
-    struct hs_tag tag, other;
-    out[0] = '\0';
-    while (hs_tags_next(&tags, &tag))
-        if (by_key ? !hs_tags_find(others, tag.key, tag.key_n, &other)
-                   : !hs_tags_have(others, &tag))
-            hs_tags_put(out, &tag); /* a subset always fits */
+    struct hs_tag line, set;
+    for (const char *at = l->lines; hs_tags_next(&at, &line);)
+        if (hs_tags_find(l->commands, line.key, line.key_n, &set) &&
+            !hs_tags_have(l->commands, &line))
+            hs_log(HS_LOG_NOTICE, "HEARSAY TAG SET overrides the configured tag '%.*s'.",
+                   (int)line.key_n, line.key);
 }
 
-/* The owner borrows the text. It has finished with one order when it accepts the next, so two
- * buffers are enough. */
-static bool order_tags(struct daemon *d, enum hs_cmd_type type, const char tags[HS_TAGS_SIZE])
+/* Returns NULL, or why the tags stay. The owner borrows the layers. It has finished with one order
+ * when it accepts the next, so two buffers are enough. */
+static const char *order_layers(struct daemon *d, const char *lines)
 {
-    char *lent = memcpy(d->ordered_tags[d->tag_orders_n % 2], tags, strlen(tags) + 1);
-    bool is_ordered = daemon_order(d, &(struct hs_cmd){.type = type, .tags = lent});
-    d->tag_orders_n += is_ordered;
-    return is_ordered;
-}
-
-/* As at a start, only the edits are applied, so other changes by HEARSAY TAG stay. `tags` begins
- * as the tags in effect, without the defaults. Returns NULL, or why the edits were not applied. */
-static const char *apply_lines(struct daemon *d, char tags[HS_TAGS_SIZE], const char *lines)
-{
-    char removed[HS_TAGS_SIZE], changed[HS_TAGS_SIZE];
-    subtract(removed, d->configured_tags, lines, true);
-    subtract(changed, lines, d->configured_tags, false);
-    if (removed[0] == '\0' && changed[0] == '\0')
-        return NULL;
-    enum hs_tags_err err = hs_tags_follow(tags, d->configured_tags, lines);
-    if (err != HS_TAGS_OK)
-        return hs_tags_err_text(err);
-    if ((removed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_DEL, removed)) ||
-        (changed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_SET, changed)))
-        return STALLED;
-    memcpy(d->configured_tags, lines, HS_TAGS_SIZE);
-    hs_store_set_configured_tags(d->store, lines);
-    hs_log(HS_LOG_NOTICE, "Reloaded the tags; this node has %zu.", hs_tags_count(tags));
-    return NULL;
-}
-
-/* Unchanged defaults are offered again, because a deletion of their keys has withdrawn them. */
-static const char *apply_defaults(struct daemon *d)
-{
-    bool has_defaults = d->server.tags[0] != '\0';
-    if ((has_defaults || d->has_default_tags) &&
-        !order_tags(d, HS_CMD_DEFAULT_TAGS, d->server.tags))
-        return STALLED;
-    d->has_default_tags = has_defaults;
+    struct hs_tag_layers *l = &d->ordered_tags[d->tag_orders_n % 2];
+    uint32_t reader = daemon_reader(d, READER_MAIN);
+    const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
+    *l = view->topo->tag_layers;
+    hs_snapshot_end(d->snapshot, reader);
+    bool is_edited = strcmp(l->lines, lines) != 0;
+    hs_tag_layers_configure(l, lines, d->server.tags);
+    struct hs_tag_sum sum = hs_tag_layers_sum(l);
+    if (sum.crowded_lines_n > 0)
+        return "the tags of HEARSAY TAG SET leave no room for all 'tag' lines; delete a tag";
+    if (!daemon_order(d, &(struct hs_cmd){.type = HS_CMD_FILE_TAGS, .tag_layers = l}))
+        return "the owner thread is stalled";
+    d->tag_orders_n++;
+    if (is_edited) {
+        hs_log(HS_LOG_NOTICE, "Reloaded the tags; this node has %zu.", hs_tags_count(sum.all));
+        log_overridden(l);
+    }
     return NULL;
 }
 
 void daemon_reload_tags(struct daemon *d, const char *lines, struct hs_status_reload *outcome)
 {
-    char tags[HS_TAGS_SIZE];
-    uint32_t reader = daemon_reader(d, READER_MAIN);
-    const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    subtract(tags, hs_topo_tags(&view->topo->nodes[0]), view->topo->defaults.tags, true);
-    hs_snapshot_end(d->snapshot, reader);
-    const char *why = apply_lines(d, tags, lines);
-    if (why == NULL)
-        why = apply_defaults(d);
+    const char *why = order_layers(d, lines);
     if (why != NULL)
-        hs_server_reload_failed(outcome, "The reload of the tags is incomplete", why);
+        hs_server_reload_failed(outcome, "The tags stay as they are", why);
 }
 
 void daemon_configure_tags(struct daemon *d)
 {
-    memcpy(d->configured_tags, d->conf.announce_tags, HS_TAGS_SIZE);
-    hs_store_configure_tags(d->store, d->boot, d->configured_tags);
-    memcpy(d->boot->defaults.tags, d->server.tags, HS_TAGS_SIZE);
-    d->has_default_tags = d->server.tags[0] != '\0';
+    struct hs_tag_layers *l = &d->boot->tag_layers;
+    hs_tag_layers_configure(l, d->conf.announce_tags, d->server.tags);
+    log_overridden(l);
+    uint32_t crowded_n = hs_tag_layers_sum(l).crowded_lines_n;
+    if (crowded_n > 0)
+        hs_log(HS_LOG_WARNING,
+               "The tags of HEARSAY TAG SET leave no room for %u of the 'tag' lines. Delete a tag.",
+               (unsigned)crowded_n);
 }

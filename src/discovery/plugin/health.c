@@ -21,16 +21,17 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
             "this node cannot send the probes of %u of its checks, so passing instances stay "
             "listed unchecked",
             own->starved_n);
+    uint32_t crowded_n = hs_tag_layers_sum(&f->topo->tag_layers).crowded_meta_n;
     if (own->skipped.n == 1)
         hs_health_add(f, r, HS_HEALTH_DEFINITION_SKIPPED, NULL, "%s", own->skipped.first);
     else if (own->skipped.n > 1)
         hs_health_add(f, r, HS_HEALTH_DEFINITION_SKIPPED, NULL, "%s. The log names %u more",
                       own->skipped.first, own->skipped.n - 1);
-    else if (f->topo->defaults.crowded_n > 0)
+    else if (crowded_n > 0)
         hs_health_add_cause(f, r, HS_HEALTH_DEFINITION_SKIPPED, NULL,
                             "Shorten node_meta, or delete a tag with 'hearsayctl tag del'",
                             "the other tags leave no room for %u of the entries of node_meta",
-                            f->topo->defaults.crowded_n);
+                            crowded_n);
     if (own->overflow[0] != '\0')
         hs_health_add_cause(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
     if (own->refusal[0] != '\0')

@@ -72,7 +72,7 @@ static void copy_totals(struct hs_topo *to, const struct hs_topo *from)
     to->changed = own.changed;
     to->changed_n = 0;
     to->is_patch = false;
-    to->kept_vars = to->configured_tags = NULL;
+    to->kept_vars = NULL;
     to->catalog = NULL;
     to->listings = NULL;
     to->drop_services = NULL;

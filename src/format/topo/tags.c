@@ -114,18 +114,22 @@ void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others)
         drop(tags, tag.key, tag.key_n);
 }
 
-struct hs_default_tags hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *offered)
+void hs_tags_keep_common(char tags[HS_TAGS_SIZE], const char *others)
 {
-    struct hs_default_tags added = {0};
-    for (struct hs_tag tag, found; hs_tags_next(&offered, &tag);) {
-        if (hs_tags_find(tags, tag.key, tag.key_n, &found))
-            continue;
-        if (hs_tags_put(tags, &tag) == HS_TAGS_OK)
-            hs_tags_put(added.tags, &tag); /* a subset always fits */
-        else
-            added.crowded_n++;
-    }
-    return added;
+    char before[HS_TAGS_SIZE];
+    const char *at = memcpy(before, tags, strlen(tags) + 1);
+    for (struct hs_tag tag; hs_tags_next(&at, &tag);)
+        if (!hs_tags_have(others, &tag))
+            drop(tags, tag.key, tag.key_n);
+}
+
+uint32_t hs_tags_add_defaults(char tags[HS_TAGS_SIZE], const char *offered)
+{
+    uint32_t crowded_n = 0;
+    for (struct hs_tag tag, found; hs_tags_next(&offered, &tag);)
+        if (!hs_tags_find(tags, tag.key, tag.key_n, &found))
+            crowded_n += hs_tags_put(tags, &tag) != HS_TAGS_OK;
+    return crowded_n;
 }
 
 /* The key is not in the set, and the tag fits. */
@@ -161,27 +165,15 @@ enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag)
 }
 
 /* All old values go first, so that only the final size counts against the limits. */
-enum hs_tags_err hs_tags_follow(char tags[HS_TAGS_SIZE], const char *before, const char *after)
+enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others)
 {
     char result[HS_TAGS_SIZE];
     enum hs_tags_err err = HS_TAGS_OK;
-    struct hs_tag tag;
     memcpy(result, tags, strlen(tags) + 1);
-    for (const char *at = before; hs_tags_next(&at, &tag);)
-        if (!hs_tags_have(after, &tag))
-            drop(result, tag.key, tag.key_n);
-    for (const char *at = after; hs_tags_next(&at, &tag);)
-        if (!hs_tags_have(before, &tag))
-            drop(result, tag.key, tag.key_n);
-    for (const char *at = after; err == HS_TAGS_OK && hs_tags_next(&at, &tag);)
-        if (!hs_tags_have(before, &tag))
-            err = hs_tags_put(result, &tag);
+    hs_tags_drop_all(result, others);
+    for (struct hs_tag tag; err == HS_TAGS_OK && hs_tags_next(&others, &tag);)
+        err = hs_tags_put(result, &tag);
     if (err == HS_TAGS_OK)
         memcpy(tags, result, strlen(result) + 1);
     return err;
-}
-
-enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others)
-{
-    return hs_tags_follow(tags, "", others);
 }

@@ -280,9 +280,8 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_TAGS_DEL:
         core_cmd_tags(c, cmd);
         break;
-    case HS_CMD_DEFAULT_TAGS:
-        if (core_tags_offer(c, cmd->tags))
-            core_announce_unsaved(c);
+    case HS_CMD_FILE_TAGS:
+        core_cmd_file_tags(c, cmd->tag_layers);
         break;
     case HS_CMD_SERVICES:
     case HS_CMD_DRAIN:

@@ -161,8 +161,10 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
         core_random_id(c, &shard);
         core_set_shard(c, SELF, shard.hex);
     }
-    core_tags_set_own(c, hs_topo_tags(&boot->nodes[0]));
-    core_tags_offer(c, boot->defaults.tags);
+    c->own.tag_layers = boot->tag_layers;
+    if (boot->tag_layers.lines[0] == '\0' && boot->tag_layers.commands[0] == '\0')
+        hs_tags_put_all(c->own.tag_layers.commands, hs_topo_tags(&boot->nodes[0])); /* simulated */
+    core_tags_apply(c);
     core_services_set_drained(c, boot->nodes[0].is_drained);
     if (boot->nodes[0].self_report != NULL)
         core_self_report_set(c, boot->nodes[0].self_report);

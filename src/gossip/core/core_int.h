@@ -74,7 +74,8 @@ void core_save_failed(struct hs_core *c);
 void core_saved(struct hs_core *c, uint64_t seq);
 
 /* tag_commands.c */
-bool core_tags_offer(struct hs_core *c, const char *defaults); /* whether the tags have changed */
+bool core_tags_apply(struct hs_core *c); /* sums the layers; returns whether the tags changed */
+void core_cmd_file_tags(struct hs_core *c, const struct hs_tag_layers *files);
 void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd);
 void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd);
 

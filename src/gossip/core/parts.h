@@ -205,8 +205,7 @@ struct own {
     bool is_copied;          /* that finding is new; handled at the end of the step */
     struct hs_node_id inviter;
     char self_report[HS_HOSTNAME_MAX + 1]; /* self_report.h; the core does not read it */
-    char offered_tags[HS_TAGS_SIZE];       /* the defaults; see tag_commands.c */
-    struct hs_default_tags defaults;       /* the offered tags that are in effect */
+    struct hs_tag_layers tag_layers;
 };
 
 /* roll_call.c */

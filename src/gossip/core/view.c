@@ -295,7 +295,7 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
         core_slotless_show(c, t);
     t->is_fleet = is_fleet(c);
     t->life = c->own.life;
-    t->defaults = c->own.defaults;
+    t->tag_layers = c->own.tag_layers;
     t->exclusion = hs_core_exclusion(c);
     t->is_cut_off = c->fleet.is_cut_off;
     t->is_rejected = c->fleet.is_rejected;
@@ -350,7 +350,7 @@ void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct h
     t->strings_n = t->migrating_n = t->importing_n = 0;
     memset(t->owner, 0xff, sizeof(t->owner));
     core_show_node(c, SELF, (const uint16_t[]){0}, t);
-    t->defaults = c->own.defaults;
+    t->tag_layers = c->own.tag_layers;
     t->nodes_n = 1;
     core_contacts_show(c, t);
     t->last_stream = core_tree_open_stream(c);

@@ -1,22 +1,30 @@
 /* own_tags.c - the local node's tags and its drain in nodes.conf.
  *
- * Tags are two percent-encoded pairs of the vars line, where Redis and Valkey skip
- * unknown names. One pair holds the tags in effect, except those from Consul's node_meta, because
- * each start reads those from their files. The other pair holds the configured tags, so that the
- * next start can distinguish an edit of the configuration from a change by HEARSAY TAG.
+ * Tags are percent-encoded pairs of the vars line, where Redis and Valkey skip unknown names:
+ *
+ *   hearsayTags            The tags in effect, except those from Consul's node_meta
+ *   hearsayConfiguredTags  The `tag` lines
+ *   hearsayRepeatedTags    The tags of commands that equal a line
+ *
+ * A tag that differs from the lines is a command's, and a line without a tag is a deleted one. Each
+ * start reads the lines and node_meta from their files again. Earlier releases keep the third pair
+ * without updating it, so its entries count only if they are in effect.
  */
 #include "store_int.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static const char tags_name[] = "hearsayTags", configured_name[] = "hearsayConfiguredTags";
+static const char *const names[NODESCONF_TAG_SETS] = {[NODESCONF_CHOSEN] = "hearsayTags",
+                                                      [NODESCONF_LINES] = "hearsayConfiguredTags",
+                                                      [NODESCONF_REPEATED] = "hearsayRepeatedTags"};
 
 const char **nodesconf_tags_var(struct nodesconf *p, const struct hs_arg *name)
 {
-    if (strcmp(name->p, tags_name) == 0)
-        return &p->own_tags;
-    return strcmp(name->p, configured_name) == 0 ? &p->t->configured_tags : NULL;
+    for (int set = 0; set < NODESCONF_TAG_SETS; set++)
+        if (strcmp(name->p, names[set]) == 0)
+            return &p->tags[set];
+    return NULL;
 }
 
 bool nodesconf_tags_read(struct nodesconf *p, const struct hs_arg *value, const char **into)
@@ -31,42 +39,46 @@ bool nodesconf_tags_read(struct nodesconf *p, const struct hs_arg *value, const 
     return true;
 }
 
+static const char *set_of(const struct nodesconf *p, int set)
+{
+    return p->tags[set] != NULL ? p->tags[set] : "";
+}
+
+void nodesconf_tags_complete(struct nodesconf *p)
+{
+    struct hs_tag_layers *l = &p->t->tag_layers;
+    const char *chosen = set_of(p, NODESCONF_CHOSEN);
+    p->t->nodes[0].tags = p->tags[NODESCONF_CHOSEN];
+    hs_tags_put_all(l->lines, set_of(p, NODESCONF_LINES));
+    hs_tags_put_all(l->deleted, l->lines);
+    hs_tags_drop_all(l->deleted, chosen);
+    for (struct hs_tag tag; hs_tags_next(&chosen, &tag);)
+        if (!hs_tags_have(l->lines, &tag) || hs_tags_have(set_of(p, NODESCONF_REPEATED), &tag))
+            hs_tags_put(l->commands, &tag);
+}
+
 static size_t put_var(char *to, const char *name, const char *tags)
 {
-    if (tags == NULL || tags[0] == '\0')
+    enum { ROOM = NODESCONF_TAGS_MAX / (NODESCONF_TAG_SETS + 1) };
+    if (tags[0] == '\0')
         return 0;
-    size_t n = (size_t)snprintf(to, NODESCONF_TAGS_MAX / 3, " %s ", name);
-    return n + hs_percent_encode(tags, to + n, NODESCONF_TAGS_MAX / 3 - n);
+    size_t n = (size_t)snprintf(to, ROOM, " %s ", name);
+    return n + hs_percent_encode(tags, to + n, ROOM - n);
 }
 
 size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t)
 {
-    char own[HS_TAGS_SIZE];
-    snprintf(own, sizeof(own), "%s", t->nodes_n > 0 ? hs_topo_tags(&t->nodes[0]) : "");
-    hs_tags_drop_all(own, t->defaults.tags);
-    size_t n = put_var(to, tags_name, own);
+    struct hs_tag_layers l = t->tag_layers;
+    struct hs_tag_sum sum = hs_tag_layers_sum(&l);
+    char crowded[HS_TAGS_SIZE] = ""; /* such lines would be read as deleted */
+    hs_tags_put_all(crowded, l.lines);
+    hs_tags_drop_all(crowded, sum.chosen);
+    hs_tags_drop_all(crowded, l.deleted);
+    hs_tags_drop_all(l.lines, crowded);
+    hs_tags_keep_common(l.commands, l.lines);
+    size_t n = put_var(to, names[NODESCONF_CHOSEN], sum.chosen);
     if (t->nodes_n > 0 && t->nodes[0].is_drained)
         n += put_var(to + n, NODESCONF_DRAINED, "1");
-    return n + put_var(to + n, configured_name, t->configured_tags);
-}
-
-void hs_store_set_configured_tags(struct hs_store *s, const char *configured)
-{
-    pthread_mutex_lock(&s->lock);
-    snprintf(s->configured_tags, sizeof(s->configured_tags), "%s", configured);
-    pthread_mutex_unlock(&s->lock);
-}
-
-void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured)
-{
-    const char *before = boot->configured_tags != NULL ? boot->configured_tags : "";
-    hs_store_set_configured_tags(s, configured);
-    snprintf(s->boot_tags, sizeof(s->boot_tags), "%s", hs_topo_tags(&boot->nodes[0]));
-    enum hs_tags_err err = hs_tags_follow(s->boot_tags, before, configured);
-    if (err != HS_TAGS_OK)
-        hs_log(HS_LOG_WARNING,
-               "The changes of HEARSAY TAG in %s are dropped in favour of cluster-announce-tag, "
-               "because %s.",
-               s->file.path, hs_tags_err_text(err));
-    boot->nodes[0].tags = err == HS_TAGS_OK ? s->boot_tags : s->configured_tags;
+    n += put_var(to + n, names[NODESCONF_LINES], l.lines);
+    return n + put_var(to + n, names[NODESCONF_REPEATED], l.commands);
 }

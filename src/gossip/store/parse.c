@@ -200,7 +200,7 @@ static void complete(struct nodesconf *p)
 {
     struct hs_topo *t = p->t;
     myself_first(p);
-    t->nodes[0].tags = p->own_tags;
+    nodesconf_tags_complete(p);
     t->nodes[0].is_drained = p->is_drained;
     t->migrating_n = list_open(t->migrating, p->migrating);
     t->importing_n = list_open(t->importing, p->importing);

@@ -50,15 +50,10 @@ static int save_topology(struct hs_store *s, const struct store_job *job, const 
                          const char **step)
 {
     size_t n;
-    char configured[HS_TAGS_SIZE];
     job->t->current_epoch = job->current_epoch;
     job->t->last_vote_epoch = job->last_vote_epoch;
     store_kept_add(&s->kept, job->t);
-    pthread_mutex_lock(&s->lock);
-    job->t->configured_tags = memcpy(configured, s->configured_tags, sizeof(configured));
-    pthread_mutex_unlock(&s->lock);
     char *text = hs_nodesconf_text(job->t, &n);
-    job->t->configured_tags = NULL;
     if (text == NULL)
         return -ENOMEM;
     const char *before = memrchr(text, '\n', n - 1);

@@ -25,18 +25,21 @@ enum { NODESCONF_MAX = 64 << 20 };
 /* The only error of a parse that says nothing about the file. */
 #define NODESCONF_NO_MEMORY "out of memory"
 
+/* own_tags.c describes these sets of the vars line. */
+enum { NODESCONF_CHOSEN, NODESCONF_LINES, NODESCONF_REPEATED, NODESCONF_TAG_SETS };
+
 /* State of one parse. */
 struct nodesconf {
     struct hs_topo *t;
     struct hs_conf_error *err;
     int64_t now_ms;
     uint32_t line;
-    uint16_t myself;        /* index, or HS_TOPO_NONE until its line came */
-    uint32_t shards_mended; /* replicas that had another shard-id than their master */
-    uint32_t flags_dropped; /* that a newer server knows */
-    char flag_dropped[32];  /* the first of them */
-    const char *own_tags;   /* from the vars line, or NULL */
-    bool is_drained;        /* from the vars line */
+    uint16_t myself;                      /* index, or HS_TOPO_NONE until its line came */
+    uint32_t shards_mended;               /* replicas that had another shard-id than their master */
+    uint32_t flags_dropped;               /* that a newer server knows */
+    char flag_dropped[32];                /* the first of them */
+    const char *tags[NODESCONF_TAG_SETS]; /* from the vars line, or NULL */
+    bool is_drained;                      /* from the vars line */
     bool vars_seen;
     bool vote_unsure; /* the last line has no end */
     bool *line_seen;  /* per node: it had a line, so it is no placeholder */
@@ -70,7 +73,9 @@ size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_
 /* own_tags.c. Where the value of a name in the vars line belongs; NULL if it is no set of tags. */
 const char **nodesconf_tags_var(struct nodesconf *p, const struct hs_arg *name);
 bool nodesconf_tags_read(struct nodesconf *p, const struct hs_arg *value, const char **into);
-enum { NODESCONF_TAGS_MAX = 3 * (32 + 3 * HS_TAGS_SIZE) };
+/* Gives the topology its tags, after all lines. */
+void nodesconf_tags_complete(struct nodesconf *p);
+enum { NODESCONF_TAGS_MAX = (NODESCONF_TAG_SETS + 1) * (32 + 3 * HS_TAGS_SIZE) };
 #define NODESCONF_DRAINED "hearsayDrained"
 /* Their part of the vars line. Returns its length. */
 size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t);
@@ -196,7 +201,6 @@ struct hs_store {
     struct store_kept kept;
     enum hs_store_finding found;
     bool is_cache;
-    char boot_tags[HS_TAGS_SIZE];
     struct hs_wake wake;   /* rung by submit and stop */
     struct hs_wake *owner; /* whom to tell */
     atomic_bool stop;
@@ -206,8 +210,7 @@ struct hs_store {
     /* The slot. The lock is held for a few assignments, never across I/O. */
     pthread_mutex_t lock;
     struct store_job slot;
-    int64_t due_since_ms; /* when the current wait for a save began; 0 if none is due */
-    char configured_tags[HS_TAGS_SIZE];
+    int64_t due_since_ms;   /* when the current wait for a save began; 0 if none is due */
     void (*ask)(void *ctx); /* NULL: nothing */
     void *ask_ctx;
     char reason[STORE_REASON_MAX]; /* of the last failure, "" after a success */

@@ -40,9 +40,7 @@ START_TEST(a_default_needs_a_free_key_and_room)
     char tags[HS_TAGS_SIZE] = "other=1\nsame=1\n", defaults[HS_TAGS_SIZE];
 
     snprintf(defaults, sizeof(defaults), "a=%0*d\nb=\nother=\nsame=1\n", HS_TAGS_BYTES_MAX - 12, 0);
-    struct hs_default_tags added = hs_tags_add_defaults(tags, defaults);
-    ck_assert_uint_eq(added.crowded_n, 1);
-    ck_assert_uint_eq(hs_tags_count(added.tags), 1);
+    ck_assert_uint_eq(hs_tags_add_defaults(tags, defaults), 1);
     ck_assert_str_eq(tags + strcspn(tags, "\n"), "\nother=1\nsame=1\n");
 }
 END_TEST
@@ -105,13 +103,26 @@ START_TEST(malformed_texts_are_no_sets)
 }
 END_TEST
 
-START_TEST(only_the_difference_of_two_sets_is_followed)
+/* One key: its entry of node_meta, its line, the last command, and then both files again. */
+START_TEST(the_layers_have_a_fixed_order)
 {
-    char tags[HS_TAGS_SIZE] = "changed=mine\nkept=mine\nprivate=1\nremoved=mine\n";
-    ck_assert_int_eq(hs_tags_follow(tags, "changed=1\ndeleted=1\nkept=1\nremoved=1\n",
-                                    "added=2\nchanged=2\ndeleted=1\nkept=1\n"),
-                     HS_TAGS_OK);
-    ck_assert_str_eq(tags, "added=2\nchanged=2\nkept=mine\nprivate=1\n");
+    static const char *const sets[] = {"", "k=1\n", "k=2\n"};
+    enum { NO_COMMAND, DELETED = 3 };
+    int meta = _i % 3, line = _i / 3 % 3, new_meta = _i / 9 % 3, new_line = _i / 27 % 3;
+    int command = _i / 81;
+    struct hs_tag_layers l = {0};
+    hs_tag_layers_configure(&l, sets[line], sets[meta]);
+    if (command == DELETED)
+        hs_tag_layers_delete(&l, "k=\n");
+    else
+        ck_assert_int_eq(hs_tag_layers_set(&l, sets[command]), HS_TAGS_OK);
+    int shown = command == DELETED ? 0 : command != NO_COMMAND ? command : line != 0 ? line : meta;
+    struct hs_tag_sum sum = hs_tag_layers_sum(&l);
+    ck_assert_str_eq(sum.all, sets[shown]);
+    hs_tag_layers_configure(&l, sets[new_line], sets[new_meta]);
+    shown = new_line == 0 || (command == DELETED && new_line == line) ? new_meta : new_line;
+    sum = hs_tag_layers_sum(&l);
+    ck_assert_str_eq(sum.all, sets[command == NO_COMMAND || command == DELETED ? shown : command]);
 }
 END_TEST
 
@@ -137,7 +148,7 @@ int main(void)
     tcase_add_test(t, the_largest_set_fills_its_buffer);
     tcase_add_test(t, malformed_texts_are_no_sets);
     tcase_add_test(t, a_default_needs_a_free_key_and_room);
-    tcase_add_test(t, only_the_difference_of_two_sets_is_followed);
+    tcase_add_loop_test(t, the_layers_have_a_fixed_order, 0, 324);
     tcase_add_test(t, a_key_may_have_any_letter_or_digit_and_five_signs);
     suite_add_tcase(s, t);
     return hs_test_main(s);

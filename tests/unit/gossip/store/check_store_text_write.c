@@ -65,7 +65,7 @@ START_TEST(own_tags_are_in_the_vars_line)
     size_t n;
     struct hs_topo *t = must_parse(text);
     ck_assert_str_eq(t->nodes[0].tags, "a=x \"\n");
-    ck_assert_str_eq(t->configured_tags, "b=\n");
+    ck_assert_str_eq(t->tag_layers.lines, "b=\n");
     char *written = hs_nodesconf_text(t, &n);
     ck_assert_str_eq(strstr(written, "vars"), strstr(text, "vars"));
     hs_free(written);
