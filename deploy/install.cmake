@@ -99,7 +99,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS 
     "systemd-standalone-sysusers | systemd, systemd-standalone-tmpfiles | systemd, passwd")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS ca-certificates) # for HTTPS checks
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, procps, redis-tools")
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, redis-tools")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
     ${CMAKE_SOURCE_DIR}/deploy/debian/conffiles ${CMAKE_SOURCE_DIR}/deploy/debian/postinst

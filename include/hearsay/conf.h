@@ -226,7 +226,14 @@ struct hs_conf_restriction {
 
 enum { HS_CONF_NEEDS_MAX = 14, HS_CONF_RENAMED_MAX = 17 };
 
-enum hs_conf_mode { HS_CONF_RUN, HS_CONF_HELP, HS_CONF_VERSION, HS_CONF_CHECK, HS_CONF_EXPLAIN };
+enum hs_conf_mode {
+    HS_CONF_RUN,
+    HS_CONF_HELP,
+    HS_CONF_VERSION,
+    HS_CONF_CHECK,
+    HS_CONF_EXPLAIN,
+    HS_CONF_RELOAD
+};
 
 enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
 /* Beyond these limits, warnings are dropped or truncated, and messages omit the location. */
@@ -257,6 +264,7 @@ struct hs_conf_workload {
 /* The outcome of hs_conf_load(). */
 struct hs_conf_result {
     enum hs_conf_mode mode;
+    int32_t reload_pid;
     uint32_t explain_nodes;
     struct hs_conf_workload workload;
     char file[HS_REAL_PATH_MAX]; /* absolute, "" if none */

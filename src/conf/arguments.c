@@ -116,6 +116,18 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
     return 0;
 }
 
+static int reload_option(struct conf_loader *l, const char *text)
+{
+    int64_t pid;
+    if (!conf_whole(text, 10, &pid) || pid < 1 || pid > INT32_MAX) {
+        conf_refuse(l, "--reload takes the process ID of a running hearsayd");
+        return -1;
+    }
+    l->r->mode = HS_CONF_RELOAD;
+    l->r->reload_pid = (int32_t)pid;
+    return 2;
+}
+
 /* What to do instead of running. Returns the arguments used, 0 if it is none of
  * these, -1 if it failed. */
 static int mode(struct conf_loader *l, int argc, char **argv)
@@ -129,6 +141,8 @@ static int mode(struct conf_loader *l, int argc, char **argv)
         l->r->mode = HS_CONF_CHECK;
     else if (strcmp(a, "--explain") == 0)
         l->r->mode = HS_CONF_EXPLAIN;
+    else if (strcmp(a, "--reload") == 0)
+        return reload_option(l, argc > 1 ? argv[1] : "");
     else
         return explain_option(l, argc, argv);
     return 1;

@@ -88,6 +88,7 @@ void hs_conf_print_help(void)
         "  --include FILE       read directives from FILE\n"
         "  --user NAME RULES    define an ACL user, as in redis.conf\n"
         "  --check-config       validate the configuration and exit\n"
+        "  --reload PID         send SIGHUP to that node, and exit with 1 if it refuses an edit\n"
         "  --explain --nodes N  estimate the cost of this configuration in a cluster of N nodes\n"
         "  --peers N            the same as --nodes\n"
         "  --services N         with --explain and --fleet, the instances per member (default:\n"

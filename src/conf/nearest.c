@@ -73,7 +73,8 @@ static void consider(struct search *s, const char *known)
 
 const char *conf_nearest(const char *name, bool is_option, bool *meant)
 {
-    static const char *const modes[] = {"help", "version", "check-config", "explain", "nodes"};
+    static const char *const modes[] = {"help",   "version", "check-config",
+                                        "reload", "explain", "nodes"};
     struct search s = {.name = name, .least = UINT32_MAX};
     consider(&s, "user"); /* in no table: there are many in a file */
     for (uint32_t i = 0; i < conf_table_n; i++) {

@@ -85,6 +85,7 @@ struct daemon {
     struct reloads *reloads;              /* NULL before the first reload */
     struct hs_tag_layers ordered_tags[2]; /* lent to the owner thread */
     uint32_t tag_orders_n;
+    int reload_fd;                  /* see reload_socket.c; -1 if there is none */
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
     int parent_fd;                  /* daemonized: who waits for our start, or -1 */
     char executable[HS_REAL_PATH_MAX];
@@ -193,6 +194,12 @@ uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes);
 void daemon_count_optional_fds(struct daemon *d);
 void daemon_write_pidfile(struct daemon *d);
 
+/* process/reload_socket.c. Returns a descriptor, or -1. */
+int daemon_reload_listen(void);
+void daemon_reload_for_callers(struct daemon *d);
+/* hearsayd --reload. Returns the exit code. */
+int daemon_ask_for_reload(pid_t pid);
+
 /* process/memory_limits.c */
 int daemon_check_stack(const struct daemon *d);
 /* Call after the tables are built, and before the threads start. */
@@ -250,7 +257,7 @@ void daemon_configure_tags(struct daemon *d);
 /* tags.c: applies the edits since the last reload. `lines` are the tags of the `tag` lines. */
 void daemon_reload_tags(struct daemon *d, const char *lines, struct hs_status_reload *outcome);
 /* reload.c: everything that SIGHUP does. */
-void daemon_reload(struct daemon *d);
+struct hs_status_reload daemon_reload(struct daemon *d);
 
 /* stop_lock.c */
 /* Call before opening the state file. */

@@ -91,6 +91,7 @@ static int serve(struct daemon *d)
 {
     if (d->conf.join_n > 0 && hs_conf_is_fleet(&d->conf))
         hs_status_set_join_error(d->status, "no seed has answered yet");
+    d->reload_fd = daemon_reload_listen();
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
     if (d->defers_clients)
@@ -119,22 +120,28 @@ static int serve(struct daemon *d)
 }
 
 #ifndef HS_SANITIZE
-/* The constructors of libraries already touch the heap. */
+/* The constructors of libraries already touch the heap, and take time in which SIGHUP may come. */
+static void begin(void)
+{
+    daemon_signals_defer();
+    hs_limit_heap_pages();
+}
+
 __attribute__((section(".preinit_array"),
-               used)) static void (*const before_libraries)(void) = hs_limit_heap_pages;
+               used)) static void (*const before_libraries)(void) = begin;
 #endif
 
 int main(int argc, char **argv)
 {
     static struct daemon d = {.parent_fd = -1, .own_log_from = -1};
     int code = DAEMON_OK;
+    daemon_signals_defer();
     if (daemon_check_stack(&d) != DAEMON_OK)
         return DAEMON_REFUSED;
     d.source.argc = argc;
     d.source.argv = hs_arguments_copy(argc, argv);
     hs_conf_hide_secrets(argc, d.source.argv);
     hs_limit_thread_stacks();
-    daemon_signals_defer();
     open_standard_streams();
     daemon_plugins_register(&d);
     if (daemon_options(&d, argc, d.source.argv, &code))

@@ -1,4 +1,4 @@
-/* exec_probe.c - preloaded into a node by test_sandbox.py: on SIGUSR1 the process
+/* exec_probe.c - preloaded into a node by test_sandbox.py: on SIGWINCH the process
  * does what somebody who took it over would, starts a program, and says on its
  * standard output how that went.
  */
@@ -29,5 +29,5 @@ static void probe(int signal)
 __attribute__((constructor)) static void prepare(void)
 {
     struct sigaction action = {.sa_handler = probe};
-    sigaction(SIGUSR1, &action, NULL);
+    sigaction(SIGWINCH, &action, NULL);
 }

@@ -92,7 +92,7 @@ class Sandbox(lib.Case):
         for sandbox, code in (("yes", errno.EACCES), ("no", 0)):
             node = self.keep(Node("--sandbox", sandbox, env=probe.env))
             node.start()
-            node.process.send_signal(signal.SIGUSR1)
+            node.process.send_signal(signal.SIGWINCH)
             self.wait(lambda n=node: "exec: " in n.read_log(), what="it tried")
             self.assertIn(f"exec: {code}\n", node.read_log())
             self.assertEqual(node.stop(), 0)

@@ -30,6 +30,7 @@ MORE = {
                         "--name value or --name=value."]),
         ("SIGNALS", [
             ("SIGTERM, SIGINT", "Save the state and stop. A member leaves its fleet."),
+            ("SIGUSR1", "Reopen the log file."),
             ("SIGUSR2", "Stop for a planned restart. The fleet keeps the member and its instances "
                         "for fleet-restart-grace."),
             ("SIGHUP", "Reopen the log file. Reload the services, service-check-interval, tags, "

@@ -48,7 +48,8 @@ static int load(struct daemon *d, int argc, char **argv)
         return DAEMON_BAD_CONF;
     }
     hs_conf_copy(&d->source.read, &d->conf);
-    if (d->loaded.mode == HS_CONF_HELP || d->loaded.mode == HS_CONF_VERSION)
+    if (d->loaded.mode == HS_CONF_HELP || d->loaded.mode == HS_CONF_VERSION ||
+        d->loaded.mode == HS_CONF_RELOAD)
         return DAEMON_OK;
     /* Before the check, which looks into the directory too: for it a directory
      * that is missing is a bad configuration, for a start it is the environment. */
@@ -99,6 +100,9 @@ bool daemon_options(struct daemon *d, int argc, char **argv, int *code)
         break;
     case HS_CONF_CHECK:
         tell_valid(&d->loaded);
+        break;
+    case HS_CONF_RELOAD:
+        *code = daemon_ask_for_reload(d->loaded.reload_pid);
         break;
     case HS_CONF_EXPLAIN:
         daemon_count_reactors(d);

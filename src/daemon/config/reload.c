@@ -66,7 +66,7 @@ static void reload_configuration(struct daemon *d, struct hs_status_reload *outc
     hs_free(disk);
 }
 
-void daemon_reload(struct daemon *d)
+struct hs_status_reload daemon_reload(struct daemon *d)
 {
     struct hs_status_reload outcome = {0};
     char why[1024];
@@ -83,4 +83,5 @@ void daemon_reload(struct daemon *d)
     hs_status_set_reload(d->status, &outcome);
     if (d->metrics != NULL && has_new_keys)
         hs_http_renew(d->metrics);
+    return outcome;
 }

@@ -31,6 +31,7 @@ static sigset_t waited_for(void)
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGINT);
     sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGUSR1);
     sigaddset(&set, SIGUSR2);
     if (getpid() == 1)
         sigaddset(&set, SIGCHLD);
@@ -59,9 +60,9 @@ static void on_crash(int signal, siginfo_t *info, void *context)
         raise(signal);
 }
 
-/* Never runs, because the signal is blocked. The systemd unit of 1.10.0 looks for this handler,
- * and without it turns each restart into a leave. */
-static void on_restart(int signal)
+/* Never runs, because its signals are blocked. It shows in /proc which signals this process takes:
+ * logrotate's rule looks there, and so does the systemd unit of 1.10.0. */
+static void on_blocked(int signal)
 {
     (void)signal;
 }
@@ -71,10 +72,12 @@ void daemon_signals_defer(void)
     sigset_t set;
     sigemptyset(&set);
     sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGUSR1);
     sigaddset(&set, SIGUSR2);
     pthread_sigmask(SIG_BLOCK, &set, NULL);
-    struct sigaction restart = {.sa_handler = on_restart};
-    sigaction(SIGUSR2, &restart, NULL);
+    struct sigaction blocked = {.sa_handler = on_blocked};
+    sigaction(SIGUSR1, &blocked, NULL);
+    sigaction(SIGUSR2, &blocked, NULL);
 }
 
 void daemon_signals_init(void)
@@ -152,7 +155,9 @@ int daemon_signals_wait(struct daemon *d)
             due_ms = hs_clock().mono.ms + beat_ms;
         }
         if (signal == SIGHUP)
-            daemon_reload(d);
+            daemon_reload_for_callers(d);
+        if (signal == SIGUSR1)
+            hs_log_reopen();
         if (signal == SIGCHLD)
             reap(d);
         if (signal == SIGTERM || signal == SIGINT || signal == SIGUSR2) {
