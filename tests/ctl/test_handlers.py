@@ -51,7 +51,7 @@ class Handlers(FleetCase):
         first = self.member("first")
         second = self.member("second", *join(first))
         self.wait(lambda: len(members(second)) == 2)
-        path = self.handle(second, "+node", "+lost")
+        path = self.handle(second, "+node")
         second.process.send_signal(signal.SIGUSR2)
         second.process.wait()
         second.start()

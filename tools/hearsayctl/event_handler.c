@@ -155,7 +155,7 @@ static void find_position(struct handler *h)
         fputs("hearsayctl: some events may be missing, because the node has restarted or has "
               "overwritten them\n",
               stderr);
-        take(h, &lost);
+        run(h->options, &lost, NULL); /* whatever the patterns are, a wanted event may be lost */
     }
     h->seq = seq;
 }
