@@ -22,7 +22,8 @@ enum hs_action_type {
     HS_ACT_ASK, /* the event's frame is HS_MSG_ASK, or a run with an ask that this step delivers */
     HS_ACT_ASK_COPY, /* the event's frame is a run with an ask that this node has passed */
     HS_ACT_MISSED,
-    HS_ACT_LEFT, /* this node has finished its leave, or has announced its restart */
+    HS_ACT_OWN_GAP, /* this fleet member has lost messages that others got; precedes later ones */
+    HS_ACT_LEFT,    /* this node has finished its leave, or has announced its restart */
     HS_ACT_NOTE,
 };
 

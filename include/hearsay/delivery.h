@@ -85,7 +85,8 @@ struct hs_delivery {
     uint16_t channel_hash;        /* lets a reactor pass over a message without reading it */
     bool is_sharded : 1;
     bool is_question : 1; /* starts with an ID that differs by subscriber; a series of its own */
-    bool starts_batch;    /* also set at the start of the array */
+    bool is_gap : 1;   /* no message, but the place of this node's own loss; a series of its own */
+    bool starts_batch; /* also set at the start of the array */
 };
 
 #endif

@@ -218,6 +218,8 @@ void hs_client_charge(struct hs_net *n, uint32_t reactor, int64_t bytes);
 void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request);
 /* Schedules a client to be closed after the caller returns. A session may kill its own client. */
 bool hs_client_kill(struct hs_net *n, struct hs_conn_id conn);
+/* Closes a subscriber behind its present output. False if the client is ending already. */
+bool hs_client_end_at_gap(struct hs_net *n, struct hs_conn_id conn);
 /* Schedules every client whose unsent output references s to be closed, and returns their number.
  * Scans all of the reactor's connections that have output. */
 uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_shared *s);

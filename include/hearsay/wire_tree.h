@@ -60,6 +60,8 @@ enum {
     /* Short, to the publisher of the stream just announced: `key` is a hash of the sender's last
      * runs, which end at `next`. */
     HS_TREE_FINGERPRINT = HS_TREE_BRIEF | HS_TREE_TICKETS,
+    /* Short: the sender has had every message from `next` up to its position. */
+    HS_TREE_WITNESS = HS_TREE_BRIEF | HS_TREE_SINCE_JOIN,
 };
 
 /* A member's counts have a stream of their own, so that their loss is no loss of messages. The

@@ -137,6 +137,7 @@ static const char help_expectations[] =
     "          accounted to SET (the same, or counted as lost)\n"
     "          balanced to SET (each published message was delivered or reported as lost)\n"
     "          informed to SET (in a fleet: the same, or a possible loss was reported later)\n"
+    "          closes SET | no closes (exactly these members have closed subscribers at a gap)\n"
     "          no alarms (no member has reported a loss, or a possible loss)\n"
     "          cut-off SET | no cut-offs (exactly these members know that they are cut off)\n"
     "          warnings below N (one process's reports of lost messages)\n"

@@ -136,6 +136,7 @@ struct reactor {
     struct commands_request *deferred; /* the calls that plug-ins answer, newest first */
     struct session *reader;            /* whose CONFIG SET waits for files of TLS; or NULL */
     int64_t browser_told_ms;           /* when the log last told of one; 0 for never */
+    int64_t gap_quiet_until; /* monotonic ms before which closes at a gap are not logged */
 };
 
 /* What was counted when INFO was asked for, to tell how fast that grows. */
@@ -456,6 +457,8 @@ void commands_departed_turn(struct hs_commands *a, uint32_t reactor);
 bool commands_is_event_channel(const void *channel, size_t n);
 /* True for patterns that may match these: those that begin as they do. */
 bool commands_names_events(const struct hs_arg *pattern);
+/* Whether a topic of HEARSAY EVENTS selects this event. */
+bool commands_events_include(const struct topic *t, const char *name);
 /* What happened before this is not for those who listen from now on. */
 void commands_events_catch_up(struct hs_commands *a, struct reactor *r);
 
@@ -473,6 +476,11 @@ void commands_publish_excluded(struct session *s, enum hs_cmd_err err);
 /* False after an error reply. */
 bool commands_may_subscribe(struct call *c, enum topic_kind kind);
 void commands_close_subscribers(struct reactor *r);
+/* Whether a channel or a pattern gets published messages, and not only events. */
+bool commands_awaits_messages(enum topic_kind kind, const char *name, size_t n);
+
+/* ---- gap.c ---- */
+void commands_close_at_gap(struct reactor *r);
 
 /* ---- moved_shards.c ---- */
 void commands_changed(void *ctx, uint32_t reactor);

@@ -21,6 +21,7 @@ static void notice_sparse_pause(struct hs_core *c, int64_t late_ms)
 static void notice_fleet_pause(struct hs_core *c, int64_t late_ms)
 {
     core_fleet_lagged(c, late_ms);
+    core_tree_stalled(c, late_ms);
     if (core_notice_pause(c, late_ms))
         core_fleet_stalled(c, late_ms);
 }

@@ -84,23 +84,16 @@ static bool is_awaited(const struct source *s)
     return s->request != NULL || s->ask_delivery != NULL;
 }
 
-/* Appends a copy of `like`, with room for copy_n bytes. Returns NULL if its messages are lost. */
-static struct source *add_source(struct hs_owner *o, const struct source *like, uint32_t copy_n)
+/* Appends a copy of `like`, with room for copy_n bytes. Returns NULL if there is no room. */
+static struct source *append_source(struct owner_deliveries *log, const struct source *like,
+                                    uint32_t copy_n)
 {
-    struct owner_deliveries *log = &o->log;
     uint32_t bytes = like->bytes + like->n * HS_DELIVERY_OVERHEAD;
     struct source *s =
         log->bytes + bytes <= HS_DELIVERIES_BYTES ? hs_alloc_plain(sizeof(*s) + copy_n) : NULL;
 
-    if (s == NULL) {
-        if (like->ask_delivery != NULL)
-            like->ask_delivery->is_lost = true;
-        if (like->ask_delivery != NULL && like->ask_delivery->is_count)
-            return NULL; /* the count asks again */
-        o->counters[HS_OWNER_PUBLISHES_LOST] += like->n;
-        o->undelivered_n += like->n;
+    if (s == NULL)
         return NULL;
-    }
     *s = *like;
     s->first = log->end;
     s->bytes = bytes;
@@ -129,11 +122,47 @@ static struct hs_publish *add_entry(struct owner_deliveries *log, const struct h
     atomic_init(&d->receivers_n, 0);
     d->channel_hash = hs_channel_hash(message->channel, message->channel_len);
     d->is_sharded = is_sharded;
+    d->is_gap = false;
     d->is_question = h != NULL && h->wants_replies && message->message_len >= HS_ASK_TOKEN_LEN;
     d->starts_batch = log->end == log->batch || d == log->entries;
     log->end++;
     log->total_n++;
     return &d->message;
+}
+
+static void append_owed_gap(struct owner_deliveries *log)
+{
+    static const uint8_t none[1];
+
+    if (!log->owes_gap || append_source(log, &(struct source){.n = 1}, 0) == NULL)
+        return;
+    add_entry(log, &(struct hs_publish){.channel = none, .message = none}, false);
+    entry_at(log, log->end - 1)->is_gap = true;
+    log->owes_gap = false;
+}
+
+void owner_deliver_gap(struct hs_owner *o)
+{
+    o->log.owes_gap = owner_has_subscribers(o);
+    append_owed_gap(&o->log);
+}
+
+/* As append_source(), for messages. Returns NULL if they are lost. */
+static struct source *add_source(struct hs_owner *o, const struct source *like, uint32_t copy_n)
+{
+    append_owed_gap(&o->log);
+    struct source *s = o->log.owes_gap ? NULL : append_source(&o->log, like, copy_n);
+
+    if (s != NULL)
+        return s;
+    if (like->ask_delivery != NULL)
+        like->ask_delivery->is_lost = true;
+    if (like->ask_delivery != NULL && like->ask_delivery->is_count)
+        return NULL; /* the count asks again */
+    o->counters[HS_OWNER_PUBLISHES_LOST] += like->n;
+    o->undelivered_n += like->n;
+    o->log.owes_gap |= hs_conf_is_fleet(&o->conf);
+    return NULL;
 }
 
 /* An ask's request can end at its timeout, before the delivery. Its message is therefore copied. */
@@ -279,6 +308,7 @@ void owner_deliveries_announce(struct hs_owner *o)
         atomic_store_explicit(&o->ports[r].ends.flow->is_log_filling, is_filling,
                               memory_order_relaxed);
     o->log.is_filling = is_filling;
+    append_owed_gap(&o->log);
     owner_deliveries_end_batch(o);
     if (o->log.first == NULL)
         return;

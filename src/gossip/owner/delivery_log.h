@@ -13,6 +13,7 @@ struct owner_deliveries {
     uint32_t total_n;   /* the end as the reactors count it; `end` returns to 0 in an empty log */
     uint32_t bytes;     /* towards HS_DELIVERIES_BYTES */
     uint32_t awaited_n; /* sources whose delivery completes a request or an ask */
+    bool owes_gap;      /* the entry of a gap has found no room yet */
     bool is_filling;    /* as the reactors were last told */
 };
 
@@ -24,6 +25,8 @@ void owner_deliveries_fini(struct owner_deliveries *log);
 void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n);
 void owner_deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_delivery *h);
 void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct ask_delivery *h);
+/* Appends a gap, at which the reactors close the subscribers that do not listen for +missed. */
+void owner_deliver_gap(struct hs_owner *o);
 /* Whether the log takes a run. A refused run is fetched again later. */
 bool owner_can_deliver(const struct hs_owner *o);
 bool owner_deliveries_have_backlog(const struct hs_owner *o);

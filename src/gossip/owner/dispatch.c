@@ -164,6 +164,9 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         if (a->missed.messages_n > 0 || owner_has_subscribers(o))
             owner_missed(o, &a->missed.publisher, a->missed.messages_n);
         break;
+    case HS_ACT_OWN_GAP:
+        owner_deliver_gap(o);
+        break;
     case HS_ACT_LEFT:
         atomic_fetch_add(&o->leaves_n, 1);
         break;

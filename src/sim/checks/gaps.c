@@ -76,20 +76,29 @@ static bool knows_its_reach(struct hs_sim *s, uint32_t i, bool is_cut_off, char 
     return view_of(s, i)->is_cut_off == is_cut_off;
 }
 
-/* "informed to SET", "no alarms", "cut-off SET" and "no cut-offs". */
+static bool has_right_closes(const struct hs_sim *s, uint32_t i, bool is_due, char *why, size_t n)
+{
+    snprintf(why, n, "node %u has %s its subscribers", i, is_due ? "not closed" : "closed");
+    return s->nodes[i].listener.was_closed == is_due;
+}
+
+/* "informed to SET", "no alarms", "cut-off SET", "no cut-offs", "closes SET" and "no closes". */
 bool gaps_hold(struct hs_sim *s, const struct words *w, bool *known, char *why, size_t n)
 {
     bool asks_losses = is(w->w[0], "informed"), asks_alarms = is(w->w[1], "alarms");
-    uint32_t set_at = asks_losses ? 2 : is(w->w[0], "cut-off") ? 1 : 0;
+    bool asks_closes = is(w->w[0], "closes") || is(w->w[1], "closes");
+    uint32_t set_at = asks_losses ? 2 : is(w->w[0], "cut-off") || is(w->w[0], "closes") ? 1 : 0;
     uint8_t *set = must(hs_alloc(s->n));
     bool holds = true;
 
-    *known =
-        s->opts.reap_after_ms != 0 && (set_at > 0 ? sets_read(s, w->w + set_at, w->n - set_at, set)
-                                                  : asks_alarms || is(w->w[1], "cut-offs"));
+    *known = s->opts.reap_after_ms != 0 &&
+             (set_at > 0 ? sets_read(s, w->w + set_at, w->n - set_at, set)
+                         : asks_alarms || asks_closes || is(w->w[1], "cut-offs"));
     for (uint32_t i = 0; *known && holds && i < s->n; i++)
         if (asks_alarms)
             holds = is_quiet(s, i, why, n);
+        else if (asks_closes)
+            holds = has_right_closes(s, i, set[i] != 0, why, n);
         else if (s->nodes[i].running && asks_losses)
             holds = set[i] == 0 || is_informed(s, i, why, n);
         else if (s->nodes[i].running)

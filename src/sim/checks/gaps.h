@@ -10,6 +10,7 @@ struct words;
 /* A subscriber of +missed. It connects once its member has the member list. */
 struct listener {
     bool is_connected;
+    bool was_closed;    /* a subscriber without +missed, at a gap of this process */
     uint64_t counted_n; /* lost messages in the reports to this subscriber */
     uint32_t alarms_n;  /* reports to all subscribers of this host */
 };

@@ -137,6 +137,8 @@ static const char *const forms[] = {
     "expect accounted to SET",
     "expect balanced to SET",
     "expect informed to SET",
+    "expect closes SET",
+    "expect no closes",
     "expect no alarms",
     "expect cut-off SET",
     "expect no cut-offs",

@@ -193,6 +193,9 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         case HS_ACT_MISSED:
             pubsub_missed(s, i, &a->missed);
             break;
+        case HS_ACT_OWN_GAP:
+            s->nodes[i].listener.was_closed = true;
+            break;
         case HS_ACT_LEFT:
             s->nodes[i].fleet.has_left = s->nodes[i].fleet.is_leaving; /* a reset runs on */
             break;

@@ -15,20 +15,6 @@ enum { LAST_N = 20 }; /* as many as fit on a screen, unless told otherwise */
 /* With few subscriptions, a reactor reads the whole journal at once, before it is overwritten. */
 enum { SLICED_FROM = 16, SLICE_NS = 1000000 };
 
-/* The topic of HEARSAY EVENTS is a list of patterns with a blank between them. */
-static bool is_asked_for(const struct topic *t, const char *name)
-{
-    struct hs_arg subject = {.p = name, .n = strlen(name)};
-    for (size_t at = 0; at < t->n;) {
-        const char *end = memchr(t->name + at, ' ', t->n - at);
-        size_t len = end != NULL ? (size_t)(end - t->name) - at : t->n - at;
-        if (commands_glob(&(struct hs_arg){.p = t->name + at, .n = len}, &subject, false))
-            return true;
-        at += len + 1;
-    }
-    return false;
-}
-
 static void deliver(struct reactor *r, const char *name, const char *text)
 {
     char channel[sizeof(EVENTS_PREFIX) + 32];
@@ -45,7 +31,7 @@ static void deliver(struct reactor *r, const char *name, const char *text)
     p.channel_len = (uint32_t)strlen(name);
     const struct topic *t = r->channels.kinds[TOPIC_EVENTS].first;
     for (; t != NULL; t = t->next)
-        if (is_asked_for(t, name))
+        if (commands_events_include(t, name))
             commands_deliver_event(r, t, &p);
 }
 

@@ -196,6 +196,18 @@ struct subscription *channels_subscription(const struct channels *c, enum topic_
     return NULL;
 }
 
+const struct subscription *channels_next_subscription(const struct channels *c,
+                                                      const struct subscription *sub)
+{
+    const struct table *t = &c->subscriptions;
+    const struct entry *e = sub != NULL ? sub->entry.next : NULL;
+    uint64_t i = sub != NULL ? (sub->entry.hash & (t->buckets_n - 1)) + 1 : 0;
+
+    while (e == NULL && i < t->buckets_n)
+        e = t->buckets[i++];
+    return (const struct subscription *)(const void *)e;
+}
+
 static void join(struct subscription *sub, struct listening *mine)
 {
     struct topic *t = sub->topic;

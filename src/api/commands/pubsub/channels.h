@@ -106,6 +106,9 @@ void channels_count_down(struct channels *c, enum topic_kind kind, const char *n
 
 struct subscription *channels_subscription(const struct channels *c, enum topic_kind kind,
                                            const struct session *s, const char *name, size_t n);
+/* Walks all subscriptions in no order, from NULL until it returns NULL. */
+const struct subscription *channels_next_subscription(const struct channels *c,
+                                                      const struct subscription *sub);
 /* NULL: no memory. Not subscribed yet. */
 struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind, struct session *s,
                                         struct listening *mine, const char *name, size_t n);

@@ -17,17 +17,17 @@ void commands_publish_excluded(struct session *s, enum hs_cmd_err err)
                        : "ERR this node's seeds reject it, and 'hearsayctl status' says why");
 }
 
-static bool awaits_messages(enum topic_kind kind, const char *name, size_t n)
+bool commands_awaits_messages(enum topic_kind kind, const char *name, size_t n)
 {
     if (kind == TOPIC_PATTERN)
         return !commands_names_events(&(struct hs_arg){.p = name, .n = n});
-    return !commands_is_event_channel(name, n);
+    return kind == TOPIC_CHANNEL && !commands_is_event_channel(name, n);
 }
 
 bool commands_may_subscribe(struct call *c, enum topic_kind kind)
 {
     for (size_t i = 1; i < c->argc && c->view->topo->exclusion == HS_EXCLUDED_LEFT; i++) {
-        if (awaits_messages(kind, c->argv[i].p, c->argv[i].n)) {
+        if (commands_awaits_messages(kind, c->argv[i].p, c->argv[i].n)) {
             commands_error(c->s, HAS_LEFT ", and gets no messages. Restart it to join again");
             return false;
         }
@@ -35,16 +35,11 @@ bool commands_may_subscribe(struct call *c, enum topic_kind kind)
     return true;
 }
 
-static void close_subscribers_of(struct reactor *r, enum topic_kind kind)
-{
-    for (const struct topic *t = r->channels.kinds[kind].first; t != NULL; t = t->next)
-        for (const struct subscription *sub = t->first;
-             sub != NULL && awaits_messages(kind, t->name, t->n); sub = sub->next)
-            hs_client_kill(*r->admin->conf.net, sub->session->info.conn);
-}
-
 void commands_close_subscribers(struct reactor *r)
 {
-    close_subscribers_of(r, TOPIC_CHANNEL);
-    close_subscribers_of(r, TOPIC_PATTERN);
+    const struct subscription *sub = NULL;
+
+    while ((sub = channels_next_subscription(&r->channels, sub)) != NULL)
+        if (commands_awaits_messages(sub->topic->kind, sub->topic->name, sub->topic->n))
+            hs_client_kill(*r->admin->conf.net, sub->session->info.conn);
 }

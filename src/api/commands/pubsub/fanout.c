@@ -229,6 +229,10 @@ bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, u
     struct fanout *f = &r->channels.fanout;
     struct slice s = {r, f, &r->channels.search, series, n, *steps_n};
 
+    if (series->is_gap) {
+        commands_close_at_gap(r);
+        return true;
+    }
     if (!f->is_running && !may_have_channel(&r->channels, series) &&
         !may_have_pattern(&r->channels, series))
         return true;

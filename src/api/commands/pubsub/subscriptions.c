@@ -76,6 +76,20 @@ bool commands_names_events(const struct hs_arg *pattern)
            memcmp(pattern->p, EVENTS_NAME, sizeof(EVENTS_NAME) - 1) == 0;
 }
 
+/* The topic of HEARSAY EVENTS is a list of patterns with a blank between them. */
+bool commands_events_include(const struct topic *t, const char *name)
+{
+    struct hs_arg subject = {.p = name, .n = strlen(name)};
+    for (size_t at = 0; at < t->n;) {
+        const char *end = memchr(t->name + at, ' ', t->n - at);
+        size_t len = end != NULL ? (size_t)(end - t->name) - at : t->n - at;
+        if (commands_glob(&(struct hs_arg){.p = t->name + at, .n = len}, &subject, false))
+            return true;
+        at += len + 1;
+    }
+    return false;
+}
+
 void commands_events_catch_up(struct hs_commands *a, struct reactor *r)
 {
     r->events_seen = hs_events_newest(a->conf.watch);

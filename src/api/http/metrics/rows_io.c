@@ -78,6 +78,8 @@ static const struct metrics_row rows[] = {
                "Subscribers closed: they left too much unread."),
     COUNTER_OF(NET, "hearsay_net_clients_evicted_total", "", "", "clients_evicted", 0,
                "Clients closed because all clients together exceeded maxmemory-clients."),
+    COUNTER_OF(NET, "hearsay_net_clients_missed_total", "", "", "clients_missed", 0,
+               "Subscribers closed because this member lost messages."),
     GAUGE_OF(NET, "hearsay_net_client_bytes", "", "", "client_bytes_now", 0,
              "Memory that counts towards maxmemory-clients."),
     COUNTER_OF(NET, "hearsay_net_pubsub_dropped_total", "", "", "pubsub_dropped", 0,

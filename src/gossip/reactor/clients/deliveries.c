@@ -36,6 +36,7 @@ static bool continues(const struct hs_delivery *first, const struct hs_delivery 
 {
     return !next->starts_batch && next->channel_hash == first->channel_hash &&
            next->is_sharded == first->is_sharded && !first->is_question && !next->is_question &&
+           !first->is_gap && !next->is_gap &&
            next->message.channel_len == first->message.channel_len &&
            memcmp(next->message.channel, first->message.channel, first->message.channel_len) == 0;
 }

@@ -42,6 +42,8 @@ static const struct end_rule {
     [END_EOF] = {LIFE_DRAINING, ORDERLY, NO_LIMIT, UNCOUNTED},
     /* The output has reached the cap that applies to every client. */
     [END_OVERFLOW] = {LIFE_DRAINING, ORDERLY, STALL_TIMEOUT, COUNT_clients_over},
+    /* This member has lost messages, and the subscriber does not listen for +missed. */
+    [END_GAP] = {LIFE_DRAINING, ORDERLY, STALL_TIMEOUT, COUNT_clients_missed},
     /* The node has begun to stop, and the client is idle (dismissal.c). */
     [END_DISMISSED] = {LIFE_DRAINING, ORDERLY, NO_LIMIT, UNCOUNTED},
     /* The owner has stopped. */

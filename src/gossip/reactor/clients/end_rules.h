@@ -15,6 +15,7 @@ enum end_cause {
     END_QUIT,
     END_EOF,
     END_OVERFLOW,
+    END_GAP,
     END_DISMISSED,
     END_STOP,
     END_SLOW,

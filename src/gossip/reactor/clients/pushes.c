@@ -61,6 +61,17 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id id)
     return c != NULL;
 }
 
+bool hs_client_end_at_gap(struct hs_net *n, struct hs_conn_id id)
+{
+    struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
+    struct conn *c = find_client(r, id);
+
+    if (c == NULL || c->life != LIFE_OPEN)
+        return false;
+    client_end(r, c, END_GAP);
+    return true;
+}
+
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any)
 {
     atomic_store(&n->reactors[reactor].has_subscribers, any);

@@ -37,6 +37,7 @@
     X(clients_over)      /* closed: reply buffer past its limit */ \
     X(clients_slow)      /* closed: exceeded a hard or soft output limit */ \
     X(clients_evicted)   /* closed because of maxmemory-clients */ \
+    X(clients_missed)    /* closed at a gap in the messages */ \
     X(client_bytes_now)  /* memory that counts towards maxmemory-clients */ \
     X(tls_handshakes)    /* completed handshakes */ \
     X(tls_failed)        /* closed: bad or missing certificate, or a TLS protocol error */ \

@@ -145,6 +145,11 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id conn)
     return true;
 }
 
+bool hs_client_end_at_gap(struct hs_net *n, struct hs_conn_id conn)
+{
+    return hs_client_kill(n, conn);
+}
+
 void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request)
 {
     (void)n;

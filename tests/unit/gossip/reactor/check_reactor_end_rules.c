@@ -22,6 +22,7 @@ static const struct {
     [END_QUIT] = {"DXDSXC", COUNTERS_N, false},
     [END_EOF] = {"DXDSXC", COUNTERS_N, false},
     [END_OVERFLOW] = {"DXDSXC", COUNT_clients_over, false},
+    [END_GAP] = {"DXDSXC", COUNT_clients_missed, false},
     [END_DISMISSED] = {"DXDSXC", COUNTERS_N, false},
     [END_STOP] = {"DXDSXC", COUNTERS_N, false},
     [END_SLOW] = {"XXXXXC", COUNT_clients_slow, true},
@@ -73,7 +74,7 @@ START_TEST(each_cause_has_its_step_in_every_state)
     for (int life = 0; life < STATES_N; life++)
         for (int bits = 0; bits < FACTS_N; bits++)
             check_step((enum life_state)life, cause, bits);
-    ck_assert_int_eq(end_has_time_limit(cause), cause == END_OVERFLOW);
+    ck_assert_int_eq(end_has_time_limit(cause), cause == END_OVERFLOW || cause == END_GAP);
     ck_assert_int_eq(end_is_left_to_exit(cause, true), !EXPECTED[cause].is_forced);
     ck_assert(!end_is_left_to_exit(cause, false));
 }

@@ -61,5 +61,6 @@ void fleet_review_cut_off(struct hs_core *c)
         return;
     f->is_cut_off = !f->is_cut_off;
     core_changed(c);
+    core_tree_cut_off(c, f->is_cut_off);
     core_tree_may_have_missed(c, NIL16);
 }

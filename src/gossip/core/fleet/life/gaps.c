@@ -23,6 +23,8 @@ void fleet_gaps_state(struct hs_core *c, uint16_t ix, enum member_state old)
     enum member_state state = c->fleet.members[ix].state;
     bool is_lost = state == MEMBER_FAILED || state == MEMBER_SILENT;
 
+    if (is_lost || !member_may_be_listed(old))
+        core_tree_publisher_absent(c, ix, member_may_be_listed(state));
     if (is_lost && member_may_be_listed(old) && core_tree_has_open_stream(c, ix))
         core_tree_may_have_missed(c, ix);
 }

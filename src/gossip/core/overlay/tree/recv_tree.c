@@ -34,7 +34,7 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
     if (s->born_at < t->owed_from || a->age_ms == UINT32_MAX) {
         bool has_forgotten = t->owed_from != t->joined_at;
         bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
-        s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
+        s->witness.whole_from = s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
         s->unknown = s->next > 0 ? t->open : 0;
         if (s->next > 0 && s->kind == STREAM_MESSAGES)
             note_skip(c, s->active_at);
@@ -44,6 +44,7 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
         tree_owe_now(c, s, tree_listeners(c, s) & ~(is_idle ? peer_bit(peer) : 0));
     } else if (s->kind == STREAM_MESSAGES && (a->flags & HS_TREE_ENDED) == 0) {
         tree_report_if_abandoned(c, s);
+        tree_witness_begin(c, s);
     }
     return s;
 }
@@ -58,7 +59,7 @@ static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_ann
         return;
     if (s->kind == STREAM_MESSAGES)
         note_skip(c, active_at);
-    s->oldest = s->next = a->next;
+    s->witness.whole_from = s->oldest = s->next = a->next;
     s->active_at = later(s->active_at, active_at);
     tree_owe(c, s, tree_listeners(c, s));
 }
@@ -194,6 +195,7 @@ static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announce
     if ((a->flags & HS_TREE_ASK) != 0)
         tree_owe_now(c, s, peer_bit(peer));
     note_heard(c, s, peer);
+    tree_witness_offer(c, s, peer, a->next);
     e->oldest = a->next - a->held_n;
     memcpy(e->lows, a->lows, sizeof(e->lows));
     e->key_sum = a->key_sum;
@@ -264,6 +266,8 @@ static void read_announcements(struct hs_core *c, uint32_t peer, const struct hs
             read_digest(c, peer, &a, &digest);
         else if (a.flags == HS_TREE_NOTICE)
             read_notice(c, peer, &a);
+        else if (a.flags == HS_TREE_WITNESS)
+            tree_witness_read(c, tree_stream_find(c->mesh.tree, a.key), peer, a.next);
 }
 
 static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)

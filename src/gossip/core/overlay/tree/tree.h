@@ -58,6 +58,17 @@ struct gap {
     uint8_t tries;    /* repair requests since this node was last up to date */
 };
 
+/* Who had the messages that this node has lost, and whose losses it can witness (tree_witness.c).
+ */
+struct witness {
+    uint64_t whole_from;            /* this node has had every message from this number on */
+    uint64_t first, end;            /* a peer has had the messages in [first, end) */
+    uint64_t lost_first, lost_end;  /* the last loss, unless it has counted as this node's own */
+    int64_t lost_at;                /* monotonic ms */
+    int64_t publisher_absent_until; /* monotonic ms */
+    uint32_t owed;                  /* peers that need messages which this node has dropped */
+};
+
 enum stream_kind {
     STREAM_MESSAGES, /* of clients; only their loss is reported */
     STREAM_TICKETS,  /* requests for a large send window (tree_tickets.c) */
@@ -85,6 +96,7 @@ struct stream {
     uint64_t weightless_at; /* value of tree.runs_end at which the stream has no weight left */
     int64_t counted_in;     /* activity.since of the last run */
     struct gap gap;
+    struct witness witness;
     uint32_t owed;     /* peers for which an announcement is pending */
     uint32_t queued;   /* peers whose queues hold this table entry; includes `owed` */
     uint32_t heard;    /* peers that have announced the stream */
@@ -199,12 +211,15 @@ struct supply {
 
 /* The reports of lost messages (tree_losses.c). */
 struct losses {
-    uint64_t merged_n;   /* lost messages for the next shared report */
-    uint64_t reports_n;  /* shared reports so far */
-    int64_t due_at;      /* monotonic ms from which the next shared report may follow */
-    int64_t named_until; /* monotonic ms when named_n starts again */
-    uint32_t named_n;    /* reports with a publisher */
-    bool has_unknown;    /* a shared report of a possible loss is due */
+    uint64_t merged_n;    /* lost messages for the next shared report */
+    uint64_t reports_n;   /* shared reports so far */
+    int64_t due_at;       /* monotonic ms from which the next shared report may follow */
+    int64_t named_until;  /* monotonic ms when named_n starts again */
+    int64_t absent_until; /* monotonic ms until which this node's absence explains a loss */
+    uint32_t named_n;     /* reports with a publisher */
+    bool has_unknown;     /* a shared report of a possible loss is due */
+    bool is_cut_off;
+    bool has_own_gap; /* HS_ACT_OWN_GAP is due */
 };
 
 /* A digest of the streams' positions (tree_introduction.c). */
@@ -440,6 +455,12 @@ void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n);
 bool tree_report_missed(struct hs_core *c, struct stream *s);
 bool tree_report_merged(struct hs_core *c);
 void tree_report_gap(struct hs_core *c, struct stream *s);
+
+/* tree_witness.c */
+void tree_witness_begin(const struct hs_core *c, struct stream *s);
+void tree_witness_skip(struct hs_core *c, struct stream *s, uint64_t position);
+void tree_witness_offer(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t position);
+void tree_witness_read(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t first);
 
 /* tree_fingerprint.c */
 void tree_fingerprint_add(struct tree *t, const uint8_t *frame);

@@ -107,6 +107,15 @@ static uint32_t put_notice(struct hs_core *c, struct stream *s, uint32_t peer, u
     return is_owed ? put_short(dst, HS_TREE_NOTICE, s->key, s->notice) : 0;
 }
 
+static uint32_t put_witness(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
+{
+    bool is_owed = (s->witness.owed & c->mesh.tree->reads_paths & peer_bit(peer)) != 0;
+
+    s->witness.owed &= ~peer_bit(peer);
+    return is_owed && !s->has_ended ? put_short(dst, HS_TREE_WITNESS, s->key, s->witness.whole_from)
+                                    : 0;
+}
+
 /* The parts of the digest precede the digest of the idle streams. An empty part is left out. */
 static uint32_t put_digest(struct hs_core *c, uint8_t *dst)
 {
@@ -175,6 +184,7 @@ void tree_announce(struct hs_core *c, uint32_t peer)
         if ((s->owed & bit) != 0) {
             len += put_stream(c, s, peer, frame + len);
             len += put_notice(c, s, peer, frame + len);
+            len += put_witness(c, s, peer, frame + len);
         }
         s->owed &= ~bit;
         s->queued &= ~bit;

@@ -24,10 +24,15 @@ bool core_tree_has_readers(const struct hs_core *c);
 
 /* tree_streams.c */
 void core_tree_member_leaves(struct hs_core *c, uint16_t node);
+void core_tree_publisher_absent(struct hs_core *c, uint16_t node, bool has_returned);
 bool core_tree_has_open_stream(const struct hs_core *c, uint16_t node);
 
 /* tree_losses.c */
 void core_tree_may_have_missed(struct hs_core *c, uint16_t publisher);
+
+/* tree_witness.c */
+void core_tree_cut_off(struct hs_core *c, bool is_cut_off);
+void core_tree_stalled(struct hs_core *c, int64_t stall_ms);
 
 /* tree_supply.c */
 void core_tree_announce_active(struct hs_core *c);

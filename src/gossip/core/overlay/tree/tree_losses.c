@@ -59,11 +59,21 @@ bool tree_report_missed(struct hs_core *c, struct stream *s)
     return s->missed_n == 0;
 }
 
+static void report_own_gap(struct hs_core *c)
+{
+    struct losses *l = &c->mesh.tree->losses;
+
+    if (l->has_own_gap)
+        core_act(c, HS_ACT_OWN_GAP);
+    l->has_own_gap = false;
+}
+
 /* Sends the shared report if it is due. False if losses remain for a later report. */
 bool tree_report_merged(struct hs_core *c)
 {
     struct losses *l = &c->mesh.tree->losses;
 
+    report_own_gap(c);
     if ((l->merged_n > 0 || l->has_unknown) && c->notes_n < NOTES_MAX &&
         c->now.mono.ms >= l->due_at) {
         l->has_unknown &= l->merged_n > 0;
@@ -79,6 +89,7 @@ void tree_report_gap(struct hs_core *c, struct stream *s)
 {
     struct losses *l = &c->mesh.tree->losses;
 
+    report_own_gap(c);
     tree_report_missed(c, s);
     if (s->merged_in > l->reports_n) {
         l->due_at = c->now.mono.ms;

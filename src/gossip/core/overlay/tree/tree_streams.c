@@ -3,6 +3,7 @@
  * The table is independent of the member table, so a node can relay and deliver the messages of a
  * publisher whose record has not arrived yet.
  */
+#include "own_gap.h"
 #include "tree.h"
 
 enum { SEARCHED_MAX = 8 }; /* streams that a new stream examines for a place to reuse */
@@ -47,6 +48,17 @@ void core_tree_member_leaves(struct hs_core *c, uint16_t node)
         s->publisher = c->hot[node].id;
         s->kept_until = c->now.mono.ms + REMEMBER_MS;
     }
+}
+
+/* Call when a member is lost, and when it returns. */
+void core_tree_publisher_absent(struct hs_core *c, uint16_t node, bool has_returned)
+{
+    const struct tree *t = c->mesh.tree;
+    struct stream *s =
+        t == NULL || t->streams_n == 0 ? NULL : tree_stream_find(t, tree_key_of(c, node));
+
+    if (s != NULL)
+        s->witness.publisher_absent_until = has_returned ? c->now.mono.ms + ABSENCE_ECHO_MS : NEVER;
 }
 
 /* A stream whose publisher restarted or left long ago, or NULL. */
@@ -175,6 +187,7 @@ void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
 {
     if (position <= s->next)
         return;
+    tree_witness_skip(c, s, position);
     tree_stream_lose(c, s, s->kind == STREAM_MESSAGES ? position - s->next : 0);
     s->oldest = s->next = position;
     s->ticket = 0;
