@@ -116,7 +116,6 @@ struct hs_cmd_publish {
     const struct hs_publish *v; /* each at most HS_PUBLISH_MAX */
     uint32_t n;                 /* above 0 */
     struct hs_ask_mark ask;     /* for one unsharded message */
-    uint16_t suspects_wait_ms;  /* how long that ask waits for a suspected member; 0: to its end */
     bool sharded;
     bool has_value; /* of a subscriber's reply to an ask, which the owner handles */
 };

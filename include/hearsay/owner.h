@@ -55,8 +55,7 @@ struct hs_request {
     uint32_t accusers_max;
     struct hs_rewriter rewrite; /* HS_REQ_REWRITE: owner only */
     char *why;                  /* HS_REQ_REWRITE: session-owned, HS_WHY_MAX bytes of error text */
-    struct hs_receivers *receivers; /* HS_REQ_PUBLISH: session-owned, one per message */
-    bool is_count; /* the asks of PUBSUB NUMSUB, which prefer a short member list to an error */
+    struct hs_receivers *receivers;           /* HS_REQ_PUBLISH: session-owned, one per message */
     _Atomic enum hs_client_presence presence; /* of the client of its asks; the session sets this */
     enum hs_cmd_err err;
     int64_t number;
