@@ -16,7 +16,7 @@
 struct saving {
     struct hs_conf_source *source;
     const struct hs_conf *running;
-    struct hs_conf_files disk;
+    struct hs_conf_files disk, later;
     struct hs_conf wanted; /* the running values, with the edits that are not in effect yet */
     char *why;
     size_t why_n;
@@ -79,6 +79,16 @@ static bool choose_values(struct saving *v)
     return fault != NULL ? refuse(v, fault) : hs_conf_check_values(wanted, v->why, v->why_n) == 0;
 }
 
+/* The new text would override an edit that came while the rewrite read the files. */
+static bool check_unchanged(struct saving *v)
+{
+    bool is_same = hs_conf_read(v->source, &v->later) &&
+                   strcmp(v->disk.conf.users, v->later.conf.users) == 0;
+    for (uint32_t i = 0; is_same && i < conf_table_n; i++)
+        is_same = !hs_conf_differs(&v->disk.conf, &v->later.conf, i);
+    return is_same || refuse(v, "the files have just changed; send CONFIG REWRITE again");
+}
+
 /* Makes v->disk what the next start would read. A file from --include overrides the main file. */
 static bool load_new(struct saving *v, const struct hs_buffer *text)
 {
@@ -129,7 +139,8 @@ static bool save(struct saving *v)
     if (ok)
         text.p =
             hs_conf_rewrite_text(&v->wanted, &v->disk, old.p, old.n, &text.n, v->why, v->why_n);
-    ok = text.p != NULL && load_new(v, &text) && replace(v, path, &text, st.st_mode & 0777);
+    ok = text.p != NULL && check_unchanged(v) && load_new(v, &text) &&
+         replace(v, path, &text, st.st_mode & 0777);
     hs_buffer_free(&old);
     hs_free(text.p);
     return ok;

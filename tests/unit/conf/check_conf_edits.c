@@ -2,7 +2,11 @@
 /* test: group=compute jobs=quick,asan */
 #include "conf_node.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static void write_main(const char *lines)
 {
@@ -65,6 +69,26 @@ START_TEST(a_rewrite_keeps_an_edit_that_waits_for_a_restart)
     ck_assert(node_start(NULL, NULL));
     ck_assert_str_eq(node_get("join"), "127.0.0.1:1 127.0.0.1:2");
     ck_assert(conf.maxclients == 60 && conf.timeout_s == 6 && conf.requirepass[0] == '\0');
+}
+END_TEST
+
+/* A named pipe gives the old text to the first reading, and has the new file behind it. */
+START_TEST(an_edit_during_a_rewrite_is_not_overridden)
+{
+    start("", "timeout 1\n", "");
+    const char *included = file("other.conf", "");
+    ck_assert(unlink(included) == 0 && mkfifo(included, 0600) == 0);
+    pid_t editor = fork();
+    if (editor == 0) {
+        int fd = open(included, O_WRONLY | O_CLOEXEC);
+        unlink(included);
+        file("other.conf", "timeout 2\n");
+        _exit(dprintf(fd, "timeout 1\n") < 0);
+    }
+    ck_assert(!node_rewrite());
+    ck_assert_int_eq(waitpid(editor, NULL, 0), editor);
+    ck_assert(node_rewrite() && node_reload());
+    ck_assert_uint_eq(conf.timeout_s, 2);
 }
 END_TEST
 
@@ -136,6 +160,7 @@ int main(void)
     tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
     tcase_add_loop_test(t, each_combination_of_read_edited_and_running_value, 0, 108);
     tcase_add_test(t, a_rewrite_keeps_an_edit_that_waits_for_a_restart);
+    tcase_add_test(t, an_edit_during_a_rewrite_is_not_overridden);
     tcase_add_loop_test(t, a_file_without_directives_or_with_another_fleet_is_refused, 0, 4);
     tcase_add_test(t, a_file_that_was_always_empty_is_no_fault);
     tcase_add_test(t, a_deleted_user_that_an_option_includes_fails_the_rewrite);
