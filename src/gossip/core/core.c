@@ -162,8 +162,6 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
         core_set_shard(c, SELF, shard.hex);
     }
     c->own.tag_layers = boot->tag_layers;
-    if (boot->tag_layers.lines[0] == '\0' && boot->tag_layers.commands[0] == '\0')
-        hs_tags_put_all(c->own.tag_layers.commands, hs_topo_tags(&boot->nodes[0])); /* simulated */
     core_tags_apply(c);
     core_services_set_drained(c, boot->nodes[0].is_drained);
     if (boot->nodes[0].self_report != NULL)

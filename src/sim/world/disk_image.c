@@ -192,6 +192,7 @@ struct hs_topo *disk_unpack(const struct identities *known, const struct packed 
     for (uint32_t i = 0; i < p->nodes_n; i++)
         unpack_node(known, &p->nodes[i], &t->nodes[i]);
     t->nodes[0].tags = hs_topo_string(t, p->tags);
+    hs_tags_put_all(t->tag_layers.commands, p->tags); /* a scenario has no `tag` lines */
     for (uint32_t k = 0; k < p->runs_n; k++) {
         uint32_t end = k + 1 < p->runs_n ? p->runs[k + 1].first : HS_SLOTS;
         for (uint32_t slot = p->runs[k].first; slot < end; slot++)
