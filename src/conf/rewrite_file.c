@@ -82,8 +82,8 @@ static bool choose_values(struct saving *v)
 /* The new text would override an edit that came while the rewrite read the files. */
 static bool check_unchanged(struct saving *v)
 {
-    bool is_same = hs_conf_read(v->source, &v->later) &&
-                   strcmp(v->disk.conf.users, v->later.conf.users) == 0;
+    bool is_same =
+        hs_conf_read(v->source, &v->later) && strcmp(v->disk.conf.users, v->later.conf.users) == 0;
     for (uint32_t i = 0; is_same && i < conf_table_n; i++)
         is_same = !hs_conf_differs(&v->disk.conf, &v->later.conf, i);
     return is_same || refuse(v, "the files have just changed; send CONFIG REWRITE again");
