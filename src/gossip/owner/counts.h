@@ -26,7 +26,7 @@ void owner_counts_resume(struct hs_owner *o);
 /* When owner_counts_resume() may next have work, in monotonic ms; INT64_MAX for never. */
 int64_t owner_counts_due_ms(const struct hs_owner *o);
 /* hs_asks_conf.finish_count */
-void owner_count_asked(void *owner, void *count, const struct hs_count_cover *cover);
+void owner_count_asked(void *owner, void *tag, const struct hs_count_cover *cover);
 /* Answers all requests. Call after hs_asks_stop(). */
 void owner_counts_abandon(struct hs_owner *o);
 
