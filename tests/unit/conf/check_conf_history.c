@@ -20,6 +20,7 @@ static const char *const names[LOGINS] = {"default", "ann", "bob"}; /* default: 
 struct login {
     int running;
     int on_disk, read; /* what a start would give; the same at the last reading */
+    bool had_off_line; /* from a rewrite; to the model, such a line is no line */
 };
 
 static struct {
@@ -60,6 +61,11 @@ static int new_password(int login, enum place home)
 
 /* ---- the operator's edits ---- */
 
+static bool has_line(enum place at, const char *start)
+{
+    return strstr(node_file(files[at]), start) != NULL;
+}
+
 /* Removes the lines that begin with `start`, and appends `line`. */
 static void edit(enum place at, const char *start, const char *line)
 {
@@ -72,16 +78,24 @@ static void edit(enum place at, const char *start, const char *line)
     file(files[at], text);
 }
 
-/* Leaves the login's only line in that file. */
+/* Leaves the login's only line in that file. The deletion of an `off` line alone is an edit that
+ * the model cannot express, so the operator omits it. */
 static void write_login(int i, enum place to, int number)
 {
     char start[32] = "requirepass ", line[128];
     if (i != 0)
         snprintf(start, sizeof(start), "user %s ", names[i]);
+    struct login *l = &m.logins[i];
+    snprintf(line, sizeof(line), "%soff", start);
+    l->had_off_line = l->had_off_line || has_line(MAIN, line);
+    if (number == NONE && l->read == NONE && l->had_off_line)
+        return;
+    if (l->on_disk != l->read) /* the node has never seen that password in a file */
+        m.homes[l->on_disk] = NOWHERE;
     snprintf(line, sizeof(line), "%s%s%s\n", start, i != 0 ? "on >" : "", password(number));
     for (enum place at = MAIN; at < PLACES; at++)
         edit(at, start, at == to && number != NONE ? line : "");
-    m.logins[i].on_disk = number;
+    l->on_disk = number;
     m.homes[number] = to;
 }
 
@@ -137,11 +151,6 @@ static void delete_login(int i)
         node_set("requirepass", "");
     else
         hs_user_drop(&conf, names[i], strlen(names[i]));
-}
-
-static bool has_line(enum place at, const char *start)
-{
-    return strstr(node_file(files[at]), start) != NULL;
 }
 
 static void reload(int unused)
