@@ -77,7 +77,7 @@ class Members(harness.InteropCase):
         self.assertIn("syntax", a.text("HEARSAY", "MEMBERS", "TAG", "a"))
         self.assertIn("128", a.text("HEARSAY", "MEMBERS", *["TAG", "a", "1"] * 129))
 
-    def test_a_crash_keeps_the_tags_and_an_edited_directive_wins(self):
+    def test_a_crash_keeps_the_tags_and_a_command_overrides_an_edited_directive(self):
         def lines(*tags):
             return {"cluster-announce-tag": "\ncluster-announce-tag ".join(tags)}
 
@@ -87,7 +87,8 @@ class Members(harness.InteropCase):
         a.kill()
         a.conf = lines("edited 2", "kept 1", "deleted 1", "added 2")
         a.start()
-        self.assertEqual(tags_of(a, a), {"edited": "2", "kept": "mine", "own": "a b", "added": "2"})
+        self.assertEqual(tags_of(a, a),
+                         {"edited": "mine", "kept": "mine", "own": "a b", "added": "2"})
 
     def test_a_killed_member_fails_without_slots(self):
         a, b, c = self.cluster(3)

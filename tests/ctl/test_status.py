@@ -184,8 +184,8 @@ class Connections(CtlCase):
                 self.expect(done, 0)
             else:
                 self.expect(done, 2, f"/CN=localhost is not for {sni or host}")
-        done = subprocess.run([lib.BENCH, f"{node.host}:{port}", "--tls"], env=env, text=True,
-                              capture_output=True, timeout=60, check=False)
+        done = subprocess.run([lib.BENCH, "--target", f"{node.host}:{port}", "--tls"], env=env,
+                              text=True, capture_output=True, timeout=60, check=False)
         self.expect(done, 2, "is not for 127.0.0.1")
 
     def test_servers_that_cannot_be_asked(self):

@@ -6,7 +6,7 @@
 set -eu
 
 allowed='mem(cpy|move|set|cmp)|strcmp|__popcountdi2|_GLOBAL_OFFSET_TABLE_|hs_assert_fail|hs_is_printable'
-allowed="$allowed|hs_(wire|prefilter|core|topo|tags|services|prng|guard|lease)_[a-z0-9_]+|(wire|core|guard|lease)_[a-z0-9_]+"
+allowed="$allowed|hs_(wire|prefilter|core|topo|tags|tag_layers|services|prng|guard|lease)_[a-z0-9_]+|(wire|core|guard|lease)_[a-z0-9_]+"
 banned='hs_topo_(create|destroy)|(hs_)?guard_io_[a-z0-9_]+'
 instrumented='__(asan|ubsan|tsan|sanitizer|llvm_prof)[a-z0-9_]*'
 

@@ -107,7 +107,7 @@ START_TEST(a_dial_without_room_fails_and_the_core_hears_of_it)
 {
     script = fill_then_dial;
     struct hs_event fill = {.type = HS_EV_RECV, .recv.link = {7, 3}},
-                    dial = {.type = HS_EV_COMMAND};
+                    dial = {.type = HS_EV_COMMAND, .cmd = &(struct hs_cmd){.type = HS_CMD_MEET}};
     while (owner->counters[HS_OWNER_OVERFLOWS] == 0)
         owner_step(owner, &fill);
     owner_step(owner, &dial);

@@ -29,7 +29,7 @@ static enum hs_cmd_err setslot(enum hs_cmd_type type, uint16_t slot, uint16_t ix
 static enum hs_cmd_err finish_import(void)
 {
     struct hs_cmd cmd = {
-        .type = HS_CMD_SETSLOT_NODE, .setslot.slot = SLOT, .setslot.id = solo_id(SELF)};
+        .type = HS_CMD_SETSLOT_NODE, .token = 1, .setslot = {.slot = SLOT, .id = solo_id(SELF)}};
 
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
     if (solo_count(&s, HS_ACT_REPLY) == 0)
@@ -182,8 +182,9 @@ END_TEST
 
 START_TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
 {
-    struct hs_cmd cmd = {
-        .type = HS_CMD_SETSLOT_IMPORTING, .setslot.slot = OTHER, .setslot.id = solo_id(OTHER)};
+    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING,
+                         .token = 1,
+                         .setslot = {.slot = OTHER, .id = solo_id(OTHER)}};
 
     start(0);
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
