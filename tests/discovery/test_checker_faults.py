@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # test: group=waiting load=20 jobs=rest,asan-nightly,tsan-nightly
-"""A probe that has sent nothing is no evidence against a service."""
+"""A probe that has sent nothing is no evidence against a service, for a short time."""
 import pathlib
 import socket
 import struct
@@ -70,6 +70,13 @@ class CheckerFaults(DiscoveryCase):
             self.assertEqual(instances(node), {"web:80": "passing"})
         self.service.close()
         self.wait(lambda: "refused" in instances(node)["web:80"])
+
+    def test_a_temporary_error_that_lasts_fails_the_check_until_the_resolver_answers(self):
+        node = self.start("web.test")
+        self.rcode = SERVFAIL
+        self.becomes(lambda: instances(node), {"web:80": "the host name does not resolve"})
+        self.rcode = NOERROR
+        self.becomes(lambda: instances(node), {"web:80": "passing"})
 
     def test_a_deleted_name_fails_the_check(self):
         node = self.start("web.test")

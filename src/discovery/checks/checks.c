@@ -103,6 +103,9 @@ static void redefine(struct hs_checks *k, struct check *c, const struct hs_defin
         probe_close(&c->probe, &k->transfers);
         c->next_at = damping_is_counting(&c->damping) ? c->started_at + interval_ms : 0;
     }
+    if (is_new || c->registered_at != b->registered_at)
+        schedule_await(c, hs_clock().mono.ms);
+    c->registered_at = b->registered_at;
     if (c->failing_at != 0) /* a check that was removed and added again has a new beat */
         hs_registry_note_failure(k->registry, b->target, c->failing_at);
     c->instance = instance;

@@ -38,10 +38,36 @@ bool damping_is_counting(const struct damping *d);
 /* Whether the result stays while no probe can be sent. */
 bool damping_keeps(const struct damping *d);
 
-/* ---- lookups.c: host names, resolved on threads of their own ---- */
+/* Makes the next result decide alone, and ends a state that damping_keeps(). */
+void damping_lapse(struct damping *d);
+
+/* ---- evidence.c: pure ---- */
 
 /* The result of a probe whose resolver gave no answer, and which knows no earlier address. */
 enum { CHECK_UNSENT = CHECK_RUNS - 1 };
+
+/* Outlasts a restart of the resolver, and the 10 s in which glibc gives up on one name server. */
+enum { STAND_IN_MS = 20000 };
+enum { RETRY_MIN_MS = 250 };
+
+/* How current the addresses of a probe are, from best to worst. */
+enum addresses {
+    ADDRESSES_CURRENT,
+    ADDRESSES_REUSED,  /* an earlier probe has used them, and the look-up is still running */
+    ADDRESSES_DOUBTED, /* the look-up has ended with a temporary error */
+};
+
+/* Whether the probe says something about the service as it is now. */
+bool evidence_is_proof(uint16_t result, enum addresses addresses);
+/* The result to apply. `unproved_ms` is the time since the first of the latest probes without a
+ * proof. May end the state in *d. */
+uint16_t evidence_weigh(struct damping *d, uint16_t result, enum addresses addresses,
+                        int64_t unproved_ms);
+/* The pause after a failed probe of a check that has been waiting this long for its first success.
+ */
+int64_t evidence_retry_ms(int64_t awaited_ms);
+
+/* ---- lookups.c: host names, resolved on threads of their own ---- */
 
 struct lookups;
 struct lookup;
@@ -50,8 +76,14 @@ struct lookup;
 struct lookups *lookups_create(int wake_fd);
 /* Joins the running look-up of that name, or begins one. Returns NULL if memory is short. */
 struct lookup *lookups_join(struct lookups *all, const char *name);
-/* CHECK_RUNS, a failure, or HS_CHECK_PASSED with a list of addresses for CURLOPT_RESOLVE. */
-uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses);
+struct answer {
+    const char *addresses; /* a list for CURLOPT_RESOLVE */
+    uint64_t number;       /* rises with each look-up of any name */
+    enum addresses state;  /* ADDRESSES_REUSED for any answer to an earlier look-up */
+};
+
+/* CHECK_RUNS, a failure, or HS_CHECK_PASSED with an answer. */
+uint16_t lookups_result(const struct lookup *l, bool is_overdue, struct answer *answer);
 void lookups_leave(struct lookup *l);
 /* Does not wait for running look-ups. */
 void lookups_destroy(struct lookups *all);
@@ -85,7 +117,6 @@ enum protocol { PROTOCOL_CONNECT, PROTOCOL_HTTP, PROTOCOL_GRPC };
 
 /* What has arrived for one request. */
 struct reply {
-    bool has_head; /* the headers have ended */
     long grpc_status;
     size_t body_n;
     uint8_t body[GRPC_REPLY_MAX]; /* its first bytes */
@@ -101,6 +132,10 @@ struct probe {
     bool is_foreign;  /* a redirect has led to another host */
     bool uses_bundle; /* of authorities, instead of their directory. Outlasts the probe */
     bool has_tried_both;
+    bool may_use_loopback;  /* as the source of a bare connect to this host */
+    int64_t loopback_until; /* mono ms at which such a connect is given up, or 0 */
+    enum addresses addresses_state;
+    uint64_t answer, used_answer; /* the newest of this probe, and of the earlier probes */
     size_t read_n;
     struct reply reply;
     struct lookup *lookup;
@@ -117,6 +152,8 @@ uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields ch
                      const char *host, uint16_t port);
 uint16_t probe_continue(struct probe *p, struct transfers *all, struct hs_fields check,
                         bool is_ready);
+/* The result of a probe whose time is over. */
+uint16_t probe_time_out(const struct probe *p);
 /* Whether the check goes to the instance's host, and names no host itself. */
 bool probe_needs_host(struct hs_fields check);
 void probe_close(struct probe *p, struct transfers *all);
@@ -127,6 +164,8 @@ uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fie
 /* Continues in PROBE_RESOLVING. An overdue probe takes the last addresses of its host. */
 uint16_t transfer_resolve(struct probe *p, struct transfers *all, struct hs_fields check,
                           bool is_overdue);
+/* The result that the reply's status has decided, or CHECK_RUNS while there is no status. */
+uint16_t transfer_status(const struct probe *p);
 void transfer_close(struct probe *p, struct transfers *all);
 /* Like poll(). Also advances the transfers, and sets the code of each that has ended. */
 void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int timeout_ms);
@@ -139,6 +178,10 @@ bool request_prepare(struct probe *p, struct hs_fields check, const char *addres
 /* sockets.c */
 uint16_t sockets_result_of(int err); /* of the errno of a failed connection */
 bool sockets_is_loop(int fd);
+/* A non-blocking socket for a connection to that address, or -1 with errno. May set
+ * p->loopback_until. */
+struct sockaddr;
+int sockets_open(struct probe *p, const struct sockaddr *to);
 
 /* ---- checks.c and schedule.c ---- */
 
@@ -156,6 +199,10 @@ struct check {
     bool is_inherited;                       /* the result is that of an earlier process */
     bool is_flapping;                        /* the log has said so since the check last passed */
     int64_t started_at, next_at, timeout_at; /* mono ms */
+    int64_t registered_at;                   /* as in struct hs_beat */
+    int64_t
+        awaited_at; /* mono ms of the start or registration if no probe has passed since, or 0 */
+    int64_t unproved_at; /* mono ms of the first of the latest probes without a proof, or 0 */
     int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
     int64_t failed_ms;  /* that duration, only on its way to or from the file of results */
 };
@@ -195,6 +242,8 @@ struct hs_checks {
 };
 
 void schedule_log(struct check *c);
+/* The check's program may be starting, so failed probes are repeated soon until one succeeds. */
+void schedule_await(struct check *c, int64_t now);
 /* Ends the result and the probe of each check that has probed another address of the member. */
 void schedule_follow_move(struct hs_checks *k);
 /* Starts, continues or ends the check's probe, or lets its TTL expire. */

@@ -70,6 +70,11 @@ bool damping_keeps(const struct damping *d)
     return is_success(d->announced) || d->announced == HS_CHECK_WORSENS || d->is_damped;
 }
 
+void damping_lapse(struct damping *d)
+{
+    *d = (struct damping){.announced = HS_CHECK_PENDING, .flaps = d->flaps};
+}
+
 bool damping_step(struct damping *d, struct thresholds t, uint16_t result)
 {
     HS_ASSERT(result <= HS_CHECK_STATUS_MAX);

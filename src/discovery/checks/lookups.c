@@ -2,8 +2,8 @@
  *
  * getaddrinfo() cannot be cancelled, and may outlast many probes. Later probes therefore join a
  * running look-up, and nothing ever waits for its thread. A name keeps its last
- * addresses, which stand in only while the resolver gives no answer. A standing thread serves the
- * look-ups, because a sick application can use up its user's threads.
+ * addresses, which may stand in while the resolver gives no answer (evidence.c). A standing thread
+ * serves the look-ups, because a sick application can use up its user's threads.
  */
 #include "checks_int.h"
 
@@ -20,6 +20,7 @@ struct query {
     struct hs_job job;
     int wake_fd;
     char name[HS_ENDPOINT_TEXT_LEN];
+    uint64_t number;
     uint16_t result;
     struct hs_buffer addresses; /* as CURLOPT_RESOLVE lists them */
 };
@@ -35,6 +36,7 @@ struct lookup {
 struct lookups {
     struct hs_worker *worker;
     int wake_fd;
+    uint64_t queries_n;
     uint32_t n;
     struct lookup v[LOOKUPS_MAX];
 };
@@ -106,6 +108,7 @@ static bool begin(struct lookups *all, struct lookup *l, const char *name)
     q->job = (struct hs_job){
         .name = THREAD_NAME, .run = resolve, .notify = wake, .fini = free_addresses};
     q->wake_fd = all->wake_fd;
+    q->number = ++all->queries_n;
     snprintf(q->name, sizeof(q->name), "%s", name);
     hs_worker_start(all->worker, &q->job);
     if (old == NULL || strcasecmp(old->name, name) != 0 || old->result == HS_CHECK_UNRESOLVED) {
@@ -137,16 +140,20 @@ struct lookup *lookups_join(struct lookups *all, const char *name)
     return unused != NULL && begin(all, unused, name) ? unused : NULL;
 }
 
-uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses)
+uint16_t lookups_result(const struct lookup *l, bool is_overdue, struct answer *answer)
 {
-    uint16_t result = hs_job_is_done(&l->latest->job) ? l->latest->result
-                      : is_overdue                    ? CHECK_UNSENT
-                                                      : CHECK_RUNS;
+    bool is_done = hs_job_is_done(&l->latest->job);
+    uint16_t result = is_done ? l->latest->result : is_overdue ? CHECK_UNSENT : CHECK_RUNS;
     const struct query *source = result == HS_CHECK_PASSED ? l->latest
                                  : result == CHECK_UNSENT  ? l->answered
                                                            : NULL;
-    *addresses = source != NULL ? source->addresses.p : NULL;
-    return source != NULL ? HS_CHECK_PASSED : result;
+    if (source == NULL)
+        return result;
+    *answer = (struct answer){source->addresses.p, source->number,
+                              source == l->latest ? ADDRESSES_CURRENT
+                              : is_done           ? ADDRESSES_DOUBTED
+                                                  : ADDRESSES_REUSED};
+    return HS_CHECK_PASSED;
 }
 
 void lookups_leave(struct lookup *l)

@@ -10,7 +10,7 @@ enum { URL_SIZE = HS_ENDPOINT_TEXT_LEN + 2304 };
 
 static uint16_t start_connect(struct probe *p, const struct sockaddr_in6 *to, uint32_t len)
 {
-    p->fd = socket(to->sin6_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    p->fd = sockets_open(p, (const struct sockaddr *)to);
     if (p->fd < 0)
         return sockets_result_of(errno);
     p->state = PROBE_CONNECTING;
@@ -59,6 +59,8 @@ uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields ch
     struct sockaddr_in6 to;
     char url[URL_SIZE];
     HS_ASSERT(p->state == PROBE_IDLE);
+    p->may_use_loopback = p->may_use_loopback && protocol == PROTOCOL_CONNECT && !has_tls;
+    p->addresses_state = ADDRESSES_CURRENT;
     if (http == NULL && target == NULL)
         return HS_CHECK_PASSED;
     if (http != NULL && http[0] != '/')
@@ -92,6 +94,12 @@ uint16_t probe_continue(struct probe *p, struct transfers *all, struct hs_fields
     return sockets_is_loop(p->fd) ? HS_CHECK_REFUSED : HS_CHECK_PASSED;
 }
 
+uint16_t probe_time_out(const struct probe *p)
+{
+    uint16_t decided = p->state == PROBE_TRANSFERRING ? transfer_status(p) : CHECK_RUNS;
+    return decided != CHECK_RUNS ? decided : HS_CHECK_TIMED_OUT;
+}
+
 void probe_close(struct probe *p, struct transfers *all)
 {
     if (p->state == PROBE_CONNECTING)
@@ -99,4 +107,5 @@ void probe_close(struct probe *p, struct transfers *all)
     else if (p->state != PROBE_IDLE)
         transfer_close(p, all);
     p->state = PROBE_IDLE;
+    p->loopback_until = 0;
 }

@@ -32,17 +32,16 @@ static size_t take_header(char *bytes, size_t size, size_t n, void *probe)
     struct reply *r = &((struct probe *)probe)->reply;
     char line[32];
     snprintf(line, sizeof(line), "%.*s", (int)(size * n), bytes);
-    r->has_head = line[0] == '\r' || line[0] == '\n';
     if (strncmp(line, "grpc-status:", strlen("grpc-status:")) == 0)
         r->grpc_status = strtol(line + strlen("grpc-status:"), NULL, 10);
     return count(probe, size * n);
 }
 
-static int note_socket(void *probe, curl_socket_t fd, curlsocktype purpose)
+static curl_socket_t open_socket(void *probe, curlsocktype purpose, struct curl_sockaddr *to)
 {
+    struct probe *p = probe;
     (void)purpose;
-    ((struct probe *)probe)->fd = fd;
-    return CURL_SOCKOPT_OK;
+    return p->fd = sockets_open(p, &to->addr);
 }
 
 static int refuse_loop(void *probe, char *peer_ip, char *own_ip, int peer_port, int own_port)
@@ -102,8 +101,13 @@ static bool set_http(struct probe *p, struct hs_fields check)
 {
     /* The empty header keeps libcurl from declaring a body as a form. */
     bool ok = set_method(p, check) && append(&p->headers, "Content-Type:");
-    for (const char *header; ok && (header = hs_fields_next(&check, "header=")) != NULL;)
+    bool has_connection = false;
+    for (const char *header; ok && (header = hs_fields_next(&check, "header=")) != NULL;) {
+        has_connection = has_connection || is_header(header, "Connection:");
         ok = !outlasts_redirects(p, header) || append_header(p, header);
+    }
+    /* A reply without a length ends only when the server closes. */
+    ok = ok && (has_connection || append(&p->headers, "Connection: close"));
     curl_easy_setopt(p->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     return ok;
 }
@@ -201,8 +205,8 @@ static void set_connection(struct probe *p)
     curl_easy_setopt(p->easy, CURLOPT_WRITEDATA, (void *)p);
     curl_easy_setopt(p->easy, CURLOPT_HEADERFUNCTION, take_header);
     curl_easy_setopt(p->easy, CURLOPT_HEADERDATA, (void *)p);
-    curl_easy_setopt(p->easy, CURLOPT_SOCKOPTFUNCTION, note_socket);
-    curl_easy_setopt(p->easy, CURLOPT_SOCKOPTDATA, (void *)p);
+    curl_easy_setopt(p->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    curl_easy_setopt(p->easy, CURLOPT_OPENSOCKETDATA, (void *)p);
     curl_easy_setopt(p->easy, CURLOPT_PREREQFUNCTION, refuse_loop);
     curl_easy_setopt(p->easy, CURLOPT_PREREQDATA, (void *)p);
 }

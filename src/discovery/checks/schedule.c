@@ -81,37 +81,78 @@ static void note_result(struct hs_checks *k, struct check *c, uint16_t result, i
                c->instance->id, c->id, (long long)(c->deregister_ms / 1000));
 }
 
+static void log_shortage(const struct check *c, bool is_unsent)
+{
+    hs_log(HS_LOG_WARNING,
+           "Cannot check the service %s: %s. A passing instance stays in rotation for %d s. %s. "
+           "Instance: %s.",
+           c->instance->name,
+           is_unsent ? "the resolver does not answer"
+                     : "this node lacks file descriptors or memory, or its host lacks ports",
+           STAND_IN_MS / 1000,
+           is_unsent ? "Check /etc/resolv.conf"
+                     : "Raise 'ulimit -n' or net.ipv4.ip_local_port_range",
+           c->instance->id);
+}
+
+/* An operator who takes an instance out of rotation may restart it at will. */
+static bool is_out_of_rotation(const struct hs_checks *k, const struct check *c)
+{
+    const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
+    bool is_drained = p != NULL && p->topo->nodes[0].is_drained;
+    hs_snapshot_end(k->conf.snapshot, k->conf.reader);
+    return is_drained || c->instance->is_in_maintenance;
+}
+
+void schedule_await(struct check *c, int64_t now)
+{
+    c->awaited_at = now;
+    if (hs_services_is_critical(c->damping.announced) && !damping_is_counting(&c->damping))
+        c->next_at = hs_min(c->next_at, c->started_at + RETRY_MIN_MS);
+}
+
+/* An early probe follows only a failure that is announced, so it hastens no threshold. */
+static void plan_next(struct check *c, uint16_t result, int64_t now)
+{
+    if (result == HS_CHECK_PASSED || hs_services_is_warning(result))
+        c->awaited_at = 0;
+    if (c->awaited_at != 0 && !c->is_starved && hs_services_is_critical(c->damping.announced))
+        c->next_at = hs_min(c->next_at, now + evidence_retry_ms(now - c->awaited_at));
+    if (c->unproved_at != 0 && damping_keeps(&c->damping))
+        c->next_at = hs_min(c->next_at, c->unproved_at + STAND_IN_MS);
+    c->next_at = hs_min(c->next_at, deadline_of(c));
+}
+
 static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int64_t now)
 {
-    bool is_unsent = result == CHECK_UNSENT;
+    bool is_starved = result == CHECK_UNSENT || result == HS_CHECK_NO_RESOURCES;
+    enum addresses addresses = c->probe.addresses_state;
     probe_close(&c->probe, &k->transfers);
+    c->probe.used_answer = c->probe.answer;
     if (atomic_load(&k->ignores_probes))
         return;
-    result = is_unsent ? HS_CHECK_NO_RESOURCES : result;
-    if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
-        hs_log(HS_LOG_WARNING,
-               "Cannot check the service %s: %s. A passing instance stays in rotation. %s. "
-               "Instance: %s.",
-               c->instance->name,
-               is_unsent ? "the resolver does not answer"
-                         : "this node lacks file descriptors or memory, or its host lacks ports",
-               is_unsent ? "Check /etc/resolv.conf"
-                         : "Raise 'ulimit -n' or net.ipv4.ip_local_port_range",
-               c->instance->id);
-    c->is_starved = result == HS_CHECK_NO_RESOURCES;
+    if (is_starved && !c->is_starved)
+        log_shortage(c, result == CHECK_UNSENT);
+    c->is_starved = is_starved;
     if (c->is_inherited && !c->is_starved) {
         c->is_inherited = false;
         hs_saved_file_mark(&k->results.file, 0);
     }
-    bool shows_name = is_unsent && !damping_keeps(&c->damping);
-    if (damping_step(&c->damping, c->thresholds, shows_name ? HS_CHECK_UNRESOLVED : result)) {
+    if (evidence_is_proof(result, addresses))
+        c->unproved_at = 0;
+    else if (c->unproved_at == 0)
+        c->unproved_at = now;
+    result = evidence_weigh(&c->damping, result, addresses, now - c->unproved_at);
+    if (damping_step(&c->damping, c->thresholds, result)) {
         schedule_log(c);
         k->must_announce = true;
     }
+    if (c->damping.flaps > 0 && is_out_of_rotation(k, c))
+        c->damping.flaps = 0;
     note_result(k, c, result, c->started_at, now);
     if (result == HS_CHECK_PASSED)
         hs_registry_note_pass(k->registry, c->target);
-    c->next_at = hs_min(c->next_at, deadline_of(c));
+    plan_next(c, result, now);
 }
 
 /* Resets the check if the member's address has changed, because a result belongs to one address. */
@@ -123,7 +164,8 @@ static void follow_address(struct hs_checks *k, struct check *c, const char *ip)
     c->damping = (struct damping){.announced = HS_CHECK_PENDING};
     c->is_flapping = false;
     c->own_ip[0] = '\0';
-    c->next_at = c->failing_at = 0;
+    c->next_at = c->failing_at = c->unproved_at = 0;
+    schedule_await(c, hs_clock().mono.ms);
     hs_registry_note_failure(k->registry, c->target, 0);
     k->must_announce = true;
 }
@@ -135,6 +177,23 @@ void schedule_follow_move(struct hs_checks *k)
         return;
     for (uint32_t i = 0; i < k->n; i++)
         follow_address(k, k->v[i], ip);
+}
+
+static uint16_t send_probe(struct hs_checks *k, struct check *c, bool may_use_loopback, int64_t now)
+{
+    const struct hs_definition *d = c->instance;
+    c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);
+    c->probe.may_use_loopback = may_use_loopback;
+    return probe_start(&c->probe, &k->transfers, c->fields,
+                       d->address[0] != '\0' ? d->address : c->own_ip, d->port);
+}
+
+/* A firewall, or the address translation of a container's port, may stop a connection from the
+ * loopback address. Only a probe from the usual address can therefore fail. */
+static bool needs_usual_source(const struct probe *p, uint16_t result, int64_t now)
+{
+    return p->loopback_until != 0 &&
+           (result == CHECK_RUNS ? now >= p->loopback_until : result != HS_CHECK_PASSED);
 }
 
 static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
@@ -149,9 +208,7 @@ static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
     memcpy(c->own_ip, ip, sizeof(ip));
     c->started_at = now;
     c->next_at = now + c->interval_ms;
-    c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);
-    return probe_start(&c->probe, &k->transfers, c->fields, d->address[0] != '\0' ? d->address : ip,
-                       d->port);
+    return send_probe(k, c, true, now);
 }
 
 void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now)
@@ -170,9 +227,13 @@ void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64
     } else if (c->probe.state != PROBE_IDLE) {
         result = probe_continue(&c->probe, &k->transfers, c->fields, is_ready);
         if (result == CHECK_RUNS && now >= c->timeout_at)
-            result = HS_CHECK_TIMED_OUT;
+            result = probe_time_out(&c->probe);
     } else if (now >= c->next_at) {
         result = start_probe(k, c, now);
+    }
+    if (needs_usual_source(&c->probe, result, now)) {
+        probe_close(&c->probe, &k->transfers);
+        result = send_probe(k, c, false, now);
     }
     if (result != CHECK_RUNS)
         end_probe(k, c, result, now);
@@ -182,5 +243,7 @@ int64_t schedule_next_at(const struct check *c)
 {
     if (c->ttl_ms != 0)
         return hs_min(c->next_at, deadline_of(c));
+    if (c->probe.loopback_until != 0)
+        return hs_min(c->timeout_at, c->probe.loopback_until);
     return c->probe.state == PROBE_IDLE ? c->next_at : c->timeout_at;
 }

@@ -1,10 +1,44 @@
-/* sockets.c - tells a failure of the service from a failure of this host. */
+/* sockets.c - opens the sockets of probes, and tells the service's failures from this host's. */
 #include "checks_int.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+enum { LOOPBACK_MS = 100 }; /* a handshake within one host takes microseconds */
+
+/* The kernel already chooses a loopback source for a loopback address. */
+static bool is_own_address(const struct sockaddr *to)
+{
+    char ip[HS_IP_LEN];
+    struct in6_addr v6;
+    struct in_addr v4;
+    if (to->sa_family == AF_INET6) {
+        memcpy(&v6, (const char *)to + offsetof(struct sockaddr_in6, sin6_addr), sizeof(v6));
+        return !IN6_IS_ADDR_LOOPBACK(&v6) && inet_ntop(AF_INET6, &v6, ip, sizeof(ip)) != NULL &&
+               hs_address_is_local(ip);
+    }
+    memcpy(&v4, (const char *)to + offsetof(struct sockaddr_in, sin_addr), sizeof(v4));
+    return ntohl(v4.s_addr) >> 24 != IN_LOOPBACKNET &&
+           inet_ntop(AF_INET, &v4, ip, sizeof(ip)) != NULL && hs_address_is_local(ip);
+}
+
+/* MariaDB and MySQL block an address after 100 connections without a login, but never a loopback
+ * address. */
+int sockets_open(struct probe *p, const struct sockaddr *to)
+{
+    struct sockaddr_in6 source;
+    int fd = socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 || !p->may_use_loopback || !is_own_address(to))
+        return fd;
+    uint32_t len = hs_socket_address(to->sa_family == AF_INET6 ? "::1" : "127.0.0.1", 0, &source);
+    setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
+    if (bind(fd, (struct sockaddr *)&source, len) == 0)
+        p->loopback_until = hs_clock().mono.ms + LOOPBACK_MS;
+    return fd;
+}
 
 /* EADDRNOTAVAIL also means that this host has no source address for the target. */
 static bool lacks_ports(void)

@@ -118,32 +118,33 @@ void transfer_close(struct probe *p, struct transfers *all)
     p->url = NULL;
 }
 
-/* A reply without a length ends with its connection. Many servers then omit TLS's close_notify,
- * which some versions of libcurl report as an error. A reset remains an error. */
-static bool ends_with_connection(const struct probe *p, long err)
+/* As in Consul, nothing that follows the status changes the result. The rest of the reply is read
+ * only to spare the server a broken connection. */
+uint16_t transfer_status(const struct probe *p)
 {
-    struct curl_header *h;
-    return p->protocol == PROTOCOL_HTTP && p->reply.has_head && err != ECONNRESET &&
-           curl_easy_header(p->easy, "Content-Length", 0, CURLH_HEADER, -1, &h) != CURLHE_OK &&
-           curl_easy_header(p->easy, "Transfer-Encoding", 0, CURLH_HEADER, -1, &h) != CURLHE_OK;
-}
-
-static uint16_t result_of(const struct probe *p, CURLcode code)
-{
-    long status = 0, err = 0;
+    long status = 0;
     curl_easy_getinfo(p->easy, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_getinfo(p->easy, CURLINFO_OS_ERRNO, &err);
     if (p->protocol == PROTOCOL_GRPC && status == HS_CHECK_TOO_MANY_REQUESTS)
         return HS_CHECK_GRPC_429;
     if (status >= 300 && status <= HS_CHECK_STATUS_MAX)
         return (uint16_t)status;
-    if (code == CURLE_RECV_ERROR && status >= 200 && ends_with_connection(p, err))
-        return HS_CHECK_PASSED;
+    if (p->protocol == PROTOCOL_GRPC && p->reply.grpc_status >= 0)
+        return grpc_result(p->reply.grpc_status, p->reply.body, p->reply.body_n);
+    return p->protocol == PROTOCOL_HTTP && status >= 200 ? HS_CHECK_PASSED : CHECK_RUNS;
+}
+
+static uint16_t result_of(const struct probe *p, CURLcode code)
+{
+    long err = 0;
+    uint16_t decided = transfer_status(p);
+    if (decided != CHECK_RUNS)
+        return decided;
+    curl_easy_getinfo(p->easy, CURLINFO_OS_ERRNO, &err);
     switch (code) {
     case CURLE_OK:
-        if (p->protocol == PROTOCOL_GRPC)
-            return grpc_result(p->reply.grpc_status, p->reply.body, p->reply.body_n);
-        return status == 0 || status >= 200 ? HS_CHECK_PASSED : HS_CHECK_NOT_HTTP;
+        return p->protocol == PROTOCOL_CONNECT ? HS_CHECK_PASSED
+               : p->protocol == PROTOCOL_GRPC  ? HS_CHECK_NOT_GRPC
+                                               : HS_CHECK_NOT_HTTP;
     case CURLE_ABORTED_BY_CALLBACK:
         return HS_CHECK_REFUSED;
     case CURLE_WRITE_ERROR:
@@ -189,11 +190,16 @@ static uint16_t follow_redirect(struct probe *p, struct transfers *all, struct h
 uint16_t transfer_resolve(struct probe *p, struct transfers *all, struct hs_fields check,
                           bool is_overdue)
 {
-    const char *addresses;
-    uint16_t result = lookups_result(p->lookup, is_overdue, &addresses);
+    struct answer a;
+    uint16_t result = lookups_result(p->lookup, is_overdue, &a);
     if (result != HS_CHECK_PASSED)
         return result == CHECK_UNSENT && p->redirects_n > 0 ? HS_CHECK_UNRESOLVED : result;
-    result = send_request(p, all, check, addresses);
+    /* A slow resolver answers each look-up in time for the next probe. */
+    if (a.state == ADDRESSES_REUSED && a.number > p->used_answer)
+        a.state = ADDRESSES_CURRENT;
+    p->addresses_state = a.state > p->addresses_state ? a.state : p->addresses_state;
+    p->answer = a.number > p->answer ? a.number : p->answer;
+    result = send_request(p, all, check, a.addresses);
     lookups_leave(p->lookup);
     p->lookup = NULL;
     return result;
