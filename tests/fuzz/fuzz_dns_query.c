@@ -54,7 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     query_begin(d);
     size_t len =
         query_answer(d, &(union peer){.v6 = {AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT}}, data,
-                     n, REPLY_LOOPBACK_MAX);
+                     n, REPLY_PRIVATE_MAX);
     query_end(d);
     HS_ASSERT((len > 0) == (n >= LDNS_HEADER_SIZE && LDNS_QR_WIRE(data) == 0));
     if (len == 0)

@@ -13,9 +13,9 @@
 
 enum {
     QUERY_MAX = 1232,
-    REPLY_PLAIN_MAX = 512,     /* over UDP without EDNS */
-    REPLY_REMOTE_MAX = 1232,   /* avoids IP fragmentation, and limits amplification */
-    REPLY_LOOPBACK_MAX = 8192, /* the most that HAProxy accepts */
+    REPLY_PLAIN_MAX = 512,    /* over UDP without EDNS */
+    REPLY_PUBLIC_MAX = 1232,  /* avoids IP fragmentation, and limits amplification */
+    REPLY_PRIVATE_MAX = 8192, /* the most that HAProxy accepts */
     REPLY_TCP_MAX = 65535,
     TCP_PREFIX_LEN = 2,
     OPT_LEN = 11, /* without options */
@@ -135,6 +135,8 @@ size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *que
 /* ---- udp.c ---- */
 
 struct udp_batch *udp_batch_create(void); /* NULL: no memory. hs_free() frees it */
+/* The largest reply that this peer may get. */
+size_t udp_reply_max(const union peer *p);
 /* Returns after hs_dns_stop(). */
 void udp_run(struct hs_dns *d, const struct listener *l);
 

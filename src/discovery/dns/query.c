@@ -87,6 +87,15 @@ static size_t size_limit(const struct query *q, size_t reply_max)
     return offered > REPLY_PLAIN_MAX ? offered : REPLY_PLAIN_MAX;
 }
 
+/* HAProxy never repeats a query over TCP, and discards a truncated reply unless that has SRV
+ * records. It offers 512 bytes by default, and 8,192 in the usual configuration. Resolvers offer a
+ * size in between, or use no EDNS, and they need the TC bit to fetch all addresses. */
+static bool stays_on_udp(const struct query *q, size_t reply_max)
+{
+    return reply_max != REPLY_TCP_MAX && q->has_edns &&
+           (q->udp_size <= REPLY_PLAIN_MAX || q->udp_size >= REPLY_PRIVATE_MAX);
+}
+
 /* Repeats the question, which preserves the case of its name. */
 static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, const union peer *from,
                                   size_t reply_max)
@@ -165,5 +174,7 @@ size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *que
     dns_count(d, code);
     if (LDNS_TC_WIRE(header) != 0)
         dns_count(d, HS_DNS_TRUNCATED);
+    if (q.type != LDNS_RR_TYPE_SRV && LDNS_ANCOUNT(header) > 1 && stays_on_udp(&q, reply_max))
+        header[2] &= (uint8_t)~LDNS_TC_MASK;
     return ldns_buffer_position(d->reply);
 }

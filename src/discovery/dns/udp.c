@@ -23,7 +23,7 @@ struct datagram {
 struct udp_batch {
     struct mmsghdr queries[BATCH_MAX], replies[BATCH_MAX];
     struct datagram datagrams[BATCH_MAX];
-    uint8_t reply_bytes[BATCH_MAX * REPLY_LOOPBACK_MAX]; /* without gaps, to touch few pages */
+    uint8_t reply_bytes[BATCH_MAX * REPLY_PRIVATE_MAX]; /* without gaps, to touch few pages */
 };
 
 struct udp_batch *udp_batch_create(void)
@@ -31,10 +31,24 @@ struct udp_batch *udp_batch_create(void)
     return hs_reserve(sizeof(struct udp_batch));
 }
 
-static bool is_loopback(const union peer *p)
+/* A forged source address directs the reply at a victim. The Internet routes none of these
+ * networks, which are loopback and the word 'private' of the configuration. */
+size_t udp_reply_max(const union peer *p)
 {
-    return p->v4.sin_family == AF_INET ? ntohl(p->v4.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET
-                                       : IN6_IS_ADDR_LOOPBACK(&p->v6.sin6_addr);
+    static const struct {
+        uint32_t network, bits;
+    } networks[] = {{0x7f000000, 8},  {0x0a000000, 8},  {0xac100000, 12},
+                    {0xc0a80000, 16}, {0x64400000, 10}, {0xa9fe0000, 16}};
+    enum { IPV4_BITS = 32, UNIQUE_LOCAL = 0xfc };
+    const struct in6_addr *v6 = &p->v6.sin6_addr;
+    bool is_v6 = p->any.sa_family == AF_INET6;
+    bool is_private = is_v6 && (IN6_IS_ADDR_LOOPBACK(v6) || IN6_IS_ADDR_LINKLOCAL(v6) ||
+                                (v6->s6_addr[0] & ~1) == UNIQUE_LOCAL);
+    for (size_t i = 0; !is_v6 && i < sizeof(networks) / sizeof(networks[0]); i++)
+        is_private |= (ntohl(p->v4.sin_addr.s_addr) ^ networks[i].network) >>
+                          (IPV4_BITS - networks[i].bits) ==
+                      0;
+    return is_private ? REPLY_PRIVATE_MAX : REPLY_PUBLIC_MAX;
 }
 
 /* On a wildcard socket, the reply must come from the address that was asked. The query's packet
@@ -78,8 +92,8 @@ static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
     query_begin(d);
     for (int i = 0; i < n; i++) {
         struct datagram *g = &b->datagrams[i];
-        size_t len = query_answer(d, &g->peer, g->query, b->queries[i].msg_len,
-                                  is_loopback(&g->peer) ? REPLY_LOOPBACK_MAX : REPLY_REMOTE_MAX);
+        size_t len =
+            query_answer(d, &g->peer, g->query, b->queries[i].msg_len, udp_reply_max(&g->peer));
         if (len == 0)
             continue;
         g->data = (struct iovec){memcpy(end, ldns_buffer_begin(d->reply), len), len};

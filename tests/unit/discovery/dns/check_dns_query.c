@@ -106,7 +106,7 @@ static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size
     allocations_n = 0;
     query_begin(d);
     query_answer(d, &(union peer){.v6 = {AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT}}, query,
-                 n + padding_n, REPLY_LOOPBACK_MAX);
+                 n + padding_n, REPLY_PRIVATE_MAX);
     query_end(d);
     return ldns_buffer_begin(d->reply);
 }
@@ -224,6 +224,34 @@ START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
 }
 END_TEST
 
+START_TEST(only_a_client_that_stays_on_udp_gets_trimmed_addresses_without_the_tc_bit)
+{
+    static const uint16_t sizes[] = {0, 512, 1232, 4096, 8192};
+    uint16_t size = sizes[_i];
+    const uint8_t *reply = ask("web.service.hearsay", LDNS_RR_TYPE_A, size, 0);
+    ck_assert_uint_ge(LDNS_ANCOUNT(reply), ((size > 0 ? size : 512U) - 64) / 16);
+    ck_assert_int_eq(LDNS_TC_WIRE(reply) == 0, size == 512 || size == 8192);
+    ck_assert_uint_ne(LDNS_TC_WIRE(ask("web.service.hearsay", LDNS_RR_TYPE_SRV, size, 0)), 0);
+}
+END_TEST
+
+static const struct {
+    const char *ip;
+    bool is_private;
+} peers[] = {{"127.0.0.1", true},   {"10.9.0.1", true},     {"172.31.0.1", true},
+             {"192.168.0.1", true}, {"100.127.0.1", true},  {"169.254.0.1", true},
+             {"::1", true},         {"fd00::1", true},      {"fe80::1", true},
+             {"172.32.0.1", false}, {"100.128.0.1", false}, {"192.0.2.1", false},
+             {"2001:db8::1", false}};
+
+START_TEST(only_a_private_address_gets_a_large_datagram)
+{
+    union peer peer;
+    ck_assert_uint_gt(hs_socket_address(peers[_i].ip, 1, &peer.v6), 0);
+    ck_assert_uint_eq(udp_reply_max(&peer), peers[_i].is_private ? 8192 : 1232);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("dns query");
@@ -233,6 +261,10 @@ int main(void)
     tcase_add_test(tc, every_tag_finds_its_instance_and_no_other);
     tcase_add_test(tc, a_rare_tag_rules_out_most_instances_unread);
     tcase_add_test(tc, replies_of_a_batch_skip_junk_and_reach_their_own_clients);
+    tcase_add_loop_test(
+        tc, only_a_client_that_stays_on_udp_gets_trimmed_addresses_without_the_tc_bit, 0, 5);
+    tcase_add_loop_test(tc, only_a_private_address_gets_a_large_datagram, 0,
+                        sizeof(peers) / sizeof(peers[0]));
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
