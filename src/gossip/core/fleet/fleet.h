@@ -23,7 +23,11 @@ enum {
      * for this many timeouts, which spares the fleet after a short partition. */
     MASS_MIN = 100,
     MASS_TIMEOUTS = 8,
+    MEMORY_HOLDS = 10, /* a failure is remembered for this many times fleet-hold-down */
 };
+
+/* As the down time of a repeated verdict: the receiver's host keeps resetting (rule 11). */
+#define DOWN_IN_A_LOOP UINT32_MAX
 
 /* Another member, by node index. The times of a suspicion are in struct past. */
 struct member {
@@ -43,6 +47,8 @@ struct member {
     bool leaves_after_grace : 1; /* from the member's record */
     bool is_displaced : 1;       /* another node has answered at the address of this record */
     bool is_reporter : 1;        /* the member may be in another member's `reporters` */
+    bool fell_silent : 1;        /* the last verdict followed a silence of the undrained member */
+    bool keeps_resetting : 1;    /* the current process follows the second such verdict */
     bool is_witness : 1;   /* its process was trusted before this node's restart (restarts.c) */
     bool is_inherited : 1; /* this process may know the member only from checkpoints */
     bool is_excused : 1;   /* its host has refused a connection, which a restart may explain */

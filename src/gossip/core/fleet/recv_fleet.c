@@ -105,21 +105,28 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
 }
 
 /* A record that a member wrote during a partition overtakes the verdict, so the member would never
- * count that failure (rule 11). Its new neighbours therefore repeat the verdict to it. */
-static void repeat_verdict(struct hs_core *c, struct hs_link l, uint16_t ix)
+ * count that failure (rule 11). Its new neighbours therefore repeat the verdict to it. A new
+ * process may not know its fleet yet, so each of its requests gets the verdict until it holds
+ * itself down. */
+static void repeat_verdict(struct hs_core *c, struct hs_link l, uint16_t ix, bool is_request)
 {
     const struct entry *e = &c->mesh.entries[ix];
+    const struct member *m = &c->fleet.members[ix];
+    bool is_recent = c->now.mono.ms - e->since < c->conf.node_timeout_ms;
+    bool awaits_hold = is_recent && m->keeps_resetting && m->hold_s == 0;
     struct hs_item verdict = {.type = HS_ITEM_STATUS,
                               .id = (const uint8_t *)c->hot[ix].id.hex,
                               .number = past_of(c, ix)->failed_version,
                               .small = HS_MESH_FAIL,
-                              .age_ms = UINT16_MAX};
+                              .age_ms = UINT16_MAX,
+                              .down_ms = m->keeps_resetting ? DOWN_IN_A_LOOP : 0};
     uint8_t *frame = verdict.number != 0 && verdict.number < e->version ? core_mesh_frame(c) : NULL;
 
-    if (frame == NULL)
+    if (frame == NULL || (awaits_hold && !is_request))
         return;
-    edit_past(c, ix)->failed_version = 0;
-    if (c->now.mono.ms - e->since < c->conf.node_timeout_ms)
+    if (!awaits_hold)
+        edit_past(c, ix)->failed_version = 0;
+    if (is_recent)
         core_mesh_send(c, l, 0,
                        HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &verdict));
 }
@@ -146,7 +153,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     if (!core_fleet_covers(c, ix))
         return;
     fleet_watch(c, ix);
-    repeat_verdict(c, l, ix);
+    repeat_verdict(c, l, ix, (flags & HS_MESH_WANTS_REPLY) != 0);
     if ((flags & HS_MESH_UNHEALTHY) != 0 && core_fleet_awaits_restart(c, ix))
         fleet_last_peer_restarts(c);
     if ((flags & HS_MESH_CLOSING) != 0 && !c->links[l.ix].outbound)

@@ -131,6 +131,7 @@ struct past {
     int64_t keeps_until;         /* mono ms until which the silence may be this node's fault */
     int64_t shunned_until;       /* mono ms before which a fleet member is no successor */
     int64_t returns_by;          /* mono ms at which a restarting member's grace ends, or 0 */
+    int64_t reset_at;            /* mono ms a new process last followed a silent failure, or 0 */
     struct hs_key_ids keys;      /* unused if the entry has_texts */
     uint64_t failed_version; /* the record of a fleet member's last verdict, or 0 once passed on */
     uint64_t voted_epoch;    /* epoch of the last local vote for a replica of this overlay member */

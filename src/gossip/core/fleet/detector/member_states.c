@@ -97,11 +97,15 @@ void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state stat
 
 void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
 {
-    enum member_state state = member_next(c->fleet.members[ix].state, event);
+    struct member *m = &c->fleet.members[ix];
+    enum member_state state = member_next(m->state, event);
 
     set_state(c, ix, state);
-    if (event == MEMBER_HAS_FAILED)
+    if (event == MEMBER_HAS_FAILED) {
         edit_past(c, ix)->failed_version = c->mesh.entries[ix].version;
+        m->fell_silent = !m->is_gone && !m->came_suspected && !core_services_of(c, ix)->is_drained;
+        m->keeps_resetting = false;
+    }
     if (event <= MEMBER_IS_DROPPED || member_has_ended(state))
         end_suspicion(c, ix);
 }
@@ -265,6 +269,23 @@ static void count_crash(struct hs_core *c, uint16_t ix, const struct hs_life_ext
     core_node_changed(c, ix);
 }
 
+/* Only a silence counts, because a crashed process on a running host leaves the answers quickly,
+ * and that host's instances may still work. */
+static void count_reset(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life)
+{
+    struct member *m = &c->fleet.members[ix];
+    int64_t last_at = past_of(c, ix)->reset_at;
+    bool is_reset = m->fell_silent && life->predecessor != HS_PREDECESSOR_STOPPED;
+
+    m->fell_silent = false;
+    if (life->process == c->mesh.entries[ix].process)
+        return;
+    m->keeps_resetting = is_reset && last_at != 0 &&
+                         c->now.mono.ms - last_at < MEMORY_HOLDS * (int64_t)c->conf.hold_down_ms;
+    if (is_reset)
+        edit_past(c, ix)->reset_at = c->now.mono.ms;
+}
+
 /* Applies a member's new record. `status` is the status that came with the record, or NULL. Call
  * before the life cycle of the record is stored. */
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
@@ -274,6 +295,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 
     fleet_gaps_record(c, ix, life);
     count_crash(c, ix, life);
+    count_reset(c, ix, life);
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
     if (life->process != c->mesh.entries[ix].process && m->is_suspected && fleet_trusted_n(c) == 1)

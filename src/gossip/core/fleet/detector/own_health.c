@@ -11,7 +11,6 @@ enum {
     APART_BEATS = 2,      /* a member that loses most packets has lucky beats too */
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
     SPLIT_HOLDS = 2,      /* a split extends a hold for this many times fleet-hold-down */
-    MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
 };
 
 static bool remembers_failure(const struct hs_core *c)
@@ -128,11 +127,26 @@ static void count_failure(struct hs_core *c, const struct hs_item *verdict)
     fleet_score(c, SCORE_FAILED); /* a record that a bad link delays would end the next verdict */
 }
 
+/* A new process cannot know how its predecessors ended, so its neighbours count those failures. */
+static void hold_after_reset(struct hs_core *c)
+{
+    struct own_health *h = &c->fleet.health;
+
+    if (h->steady_at != 0 || c->conf.hold_down_ms == 0 || would_hold_most(c))
+        return;
+    COUNT(c, fleet_holds);
+    h->failed_at = c->now.mono.ms;
+    h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
+}
+
 /* Handles a status other than alive about this node. */
 void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
 {
     struct own_health *h = &c->fleet.health;
 
+    if (status->small == HS_MESH_FAIL && status->down_ms == DOWN_IN_A_LOOP &&
+        status->number <= h->counted_version)
+        hold_after_reset(c);
     if (status->small == HS_MESH_FAIL)
         count_failure(c, status);
     if (status->number != c->mesh.entries[SELF].version || fleet_is_accused(c))
