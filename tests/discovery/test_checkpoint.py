@@ -88,7 +88,7 @@ class Checkpoint(ConsulCase):
         self.start()
         self.assertEqual(metric(self.third, PASSING % "early"), 0)
         self.becomes(lambda: metric(self.third, PASSING % "late"), 0)
-        self.assertIsNone(metric(self.third, PASSING % "web"))
+        self.assertEqual(metric(self.third, PASSING % "web"), 0)
         self.assertIn("refused to register", ctl(self.third, "status").stdout)
 
     def test_an_alert_ends_if_its_service_is_removed_during_a_restart(self):
@@ -97,7 +97,7 @@ class Checkpoint(ConsulCase):
         node.api.put("check/fail/service:db")
         self.becomes(lambda: metric(self.third, PASSING % "db"), 0)
         node.stop()
-        self.wait(lambda: "its last member left" in ctl(self.third, "status").stdout)
+        self.wait(lambda: "has left without a drain" in ctl(self.third, "status").stdout)
         self.third.stop(signal.SIGUSR2)
         node.start()
         self.resolves(node, 1, 2)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # test: group=waiting load=25 jobs=rest,asan-nightly,tsan-nightly
 """What the other members see of a restart, and what the next process remembers."""
+import json
 import pathlib
 import signal
 
@@ -68,7 +69,8 @@ class Restart(DiscoveryCase):
         self.second.stop()
         self.becomes(lambda: seen(self.first, "m2"), ("left", None))
         self.assertIn("has not returned", self.first.read_log())
-        self.assertEqual(ctl(self.first, "status").returncode, 0)
+        report = json.loads(ctl(self.first, "--json", "status").stdout)
+        self.assertEqual([problem["code"] for problem in report["problems"]], ["service-down"])
 
     def test_a_member_that_has_left_announces_no_restart(self):
         self.pair("--fleet-restart-grace", "2min")
@@ -109,12 +111,17 @@ class Restart(DiscoveryCase):
         self.becomes(lambda: metric(self.first, PASSING), 0)
         self.second.stop()
         self.becomes(lambda: seen(self.first, "m2"), ("left", None))
-        self.wait(lambda: "when its last member left" in ctl(self.first, "status").stdout)
+        self.wait(lambda: "has left without a drain" in ctl(self.first, "status").stdout)
         self.assertEqual(metric(self.first, PASSING), 0)
         self.assertEqual(ctl(self.first, "status").returncode, 1)
         self.web(3)
         third = self.member(3, "--service", "web", WEB_PORT, "/")
         self.resolves(self.first, 3)
+        third.stop()
+        self.becomes(lambda: metric(self.first, PASSING), 0)
+        third.start()
+        self.resolves(self.first, 3)
+        self.assertEqual(ctl(third, "drain").returncode, 0)
         third.stop()
         self.becomes(lambda: metric(self.first, PASSING), None)
         self.assertEqual(ctl(self.first, "status").returncode, 0)

@@ -53,6 +53,12 @@ class Tolerance(DiscoveryCase):
         self.becomes(lambda: codes(node), ["node-down", "service-down"])
         self.assertEqual(ctl(node, "status").returncode, 1)
 
+    def test_a_service_that_is_down_elsewhere_ends_no_tolerance(self):
+        node, others = self.fleet(WEB, ("--service", "db", 81, "none"), WEB, WEB, WEB)
+        self.assertEqual(ctl(others[1], "drain").returncode, 0)
+        others[0].stop(signal.SIGKILL)
+        self.becomes(lambda: codes(node), ["member-tolerated", "service-down"])
+
 
 if __name__ == "__main__":
     lib.main(needs_namespace=True)

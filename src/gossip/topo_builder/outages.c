@@ -1,6 +1,6 @@
-/* outages.c - remembers the services whose last failing instances have left with their members.
+/* outages.c - remembers the services whose last instances have left without a drain.
  *
- * Such a service is in no catalog, so its alert would resolve while the service is still
+ * Such a service is in no catalog, so it would have no alert while it is
  * unavailable. The outage ends when an instance passes, when the member is removed,
  * or when it returns without the service.
  */
@@ -43,52 +43,15 @@ static void add(struct hs_topo_builder *v, const char *name, const struct hs_top
     memcpy(o->service, name, strlen(name));
 }
 
-/* An operator removes a service by draining it first, and a new instance has not failed yet. */
-static bool has_failed(const struct hs_topo *t, const struct hs_topo_node *n,
-                       const struct hs_service *s)
+/* An operator removes a service by draining it first, and a new instance has not served yet. */
+static bool is_missed(const struct hs_topo *t, uint32_t node, const char *name, uint16_t result)
 {
-    return hs_catalog_state(t, n, s) == HS_INSTANCE_FAILING && s->result != HS_CHECK_PENDING;
+    return !t->nodes[node].is_drained && result != HS_CHECK_MAINTENANCE &&
+           result != HS_CHECK_PENDING && !passes(t, name);
 }
 
-/* `was` is a place in `seen`. Only a member with a failed service is looked up, as that is a scan.
- */
-static void note_leave(struct hs_topo_builder *v, const struct hs_topo *seen,
-                       const struct hs_topo *t, uint32_t was)
-{
-    struct hs_service s;
-    for (uint32_t i = 0; hs_catalog_instance_at(seen, was, i, &s); i++) {
-        if (!has_failed(seen, &seen->nodes[was], &s) || passes(seen, s.name))
-            continue;
-        uint16_t node = find(t, &seen->nodes[was].id, was);
-        if (node == HS_TOPO_NONE || !t->nodes[node].has_left)
-            return;
-        add(v, s.name, t, node);
-    }
-}
-
-/* Only the final record shows an instance that has failed while no process ran here. */
-static void note_missed_leave(struct hs_topo_builder *v, const struct hs_topo *t, uint32_t node)
-{
-    struct hs_topo_node before = {.is_drained = t->nodes[node].is_drained};
-    const char *list = t->nodes[node].services != NULL ? t->nodes[node].services : "";
-    struct hs_services_summary summary;
-    struct hs_service s = {0};
-    if (!hs_services_read_summary(list, &summary)) {
-        while (hs_services_next(&list, &s))
-            if (has_failed(t, &before, &s) && !passes(t, s.name))
-                add(v, s.name, t, node);
-        return;
-    }
-    const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
-    for (uint32_t i = 0; d != NULL && d->checks_n == summary.n && i < d->n; i++) {
-        s.result = hs_definition_result(&d->v[i], summary.results);
-        if (has_failed(t, &before, &s) && !passes(t, d->v[i].name))
-            add(v, d->v[i].name, t, node);
-    }
-}
-
-/* The member may have removed the service, and left again, while no process ran here. Unknown
- * definitions prove nothing. */
+/* The member may have removed the service just before its leave, or while no process ran here.
+ * Unknown definitions prove nothing. */
 static bool has_left_without(struct hs_topo_builder *v, const struct hs_topo_node *n,
                              const char *name)
 {
@@ -102,9 +65,45 @@ static bool has_left_without(struct hs_topo_builder *v, const struct hs_topo_nod
     }
     const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
     for (uint32_t i = 0; d != NULL && i < d->n; i++)
-        if (strcmp(d->v[i].name, name) == 0)
+        if (strcmp(hs_definition_key(&d->v[i]), name) == 0)
             return false;
     return n->has_left && d != NULL;
+}
+
+/* `was` is a place in `seen`. Only a member with a lost service is looked up, as that is a scan. */
+static void note_leave(struct hs_topo_builder *v, const struct hs_topo *seen,
+                       const struct hs_topo *t, uint32_t was)
+{
+    struct hs_service s;
+    for (uint32_t i = 0; hs_catalog_instance_at(seen, was, i, &s); i++) {
+        if (passes(t, s.name))
+            continue;
+        uint16_t node = find(t, &seen->nodes[was].id, was);
+        if (node == HS_TOPO_NONE || !t->nodes[node].has_left)
+            return;
+        if (is_missed(t, node, s.name, s.result) && !has_left_without(v, &t->nodes[node], s.name))
+            add(v, s.name, t, node);
+    }
+}
+
+/* Only the final record shows the instances of a member that has left while no process ran here. */
+static void note_missed_leave(struct hs_topo_builder *v, const struct hs_topo *t, uint32_t node)
+{
+    const char *list = t->nodes[node].services != NULL ? t->nodes[node].services : "";
+    struct hs_services_summary summary;
+    struct hs_service s = {0};
+    if (!hs_services_read_summary(list, &summary)) {
+        while (hs_services_next(&list, &s))
+            if (is_missed(t, node, s.name, s.result))
+                add(v, s.name, t, node);
+        return;
+    }
+    const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
+    for (uint32_t i = 0; d != NULL && d->checks_n == summary.n && i < d->n; i++) {
+        const char *name = hs_definition_key(&d->v[i]);
+        if (is_missed(t, node, name, hs_definition_result(&d->v[i], summary.results)))
+            add(v, name, t, node);
+    }
 }
 
 static void note_change(struct hs_topo_builder *v, const struct hs_topo *seen,

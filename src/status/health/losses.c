@@ -24,11 +24,10 @@ void health_judge_losses(struct assessment *a)
             suspected_n++;
     }
     r->tolerated_max = hs_conf_share_of(a->facts->tolerate_failed, ok_n + failed_n + suspected_n);
-    bool has_all_services = t->has_list && r->counts[HS_HEALTH_SERVICE_DOWN] == 0;
     /* No other member confirms a suspicion, so a node with many suspects may be cut off itself. */
     bool may_be_cut_off = t->kept_n > 0 || suspected_n > ok_n;
     a->tolerates_losses =
-        failed_n + suspected_n <= r->tolerated_max && has_all_services && !may_be_cut_off;
+        failed_n + suspected_n <= r->tolerated_max && t->has_list && !may_be_cut_off;
 }
 
 /* A zone with fewer lost members says no more than their own problems. */

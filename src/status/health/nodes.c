@@ -107,12 +107,24 @@ static const char *remedy_for_down(const struct hs_topo *t)
            "{node}'";
 }
 
+/* The loss matters if one of the member's own services has no passing instance left. */
+static bool is_tolerated(const struct assessment *a, uint32_t ix)
+{
+    struct hs_service s;
+    for (uint32_t i = 0; a->tolerates_losses && hs_catalog_instance_at(a->topo, ix, i, &s); i++) {
+        const struct hs_catalog_service *service = hs_catalog_find(a->topo, s.name);
+        if (service != NULL && hs_catalog_passing(service) == 0)
+            return false;
+    }
+    return a->tolerates_losses;
+}
+
 static void add_down(struct assessment *a, uint32_t ix)
 {
     const struct hs_topo_node *n = &a->topo->nodes[ix];
     const struct hs_health_node *h = &a->report->nodes[ix];
     char text[HS_HEALTH_TEXT_LEN / 2];
-    enum hs_health_code code = a->tolerates_losses ? HS_HEALTH_TOLERATED : HS_HEALTH_NODE_DOWN;
+    enum hs_health_code code = is_tolerated(a, ix) ? HS_HEALTH_TOLERATED : HS_HEALTH_NODE_DOWN;
     describe_down(a, ix, text, sizeof(text));
     if (n->is_unstable)
         health_add_cause(
