@@ -36,6 +36,7 @@ enum hs_standing {
     HS_STANDING_HELD_DOWN, /* the check passes or is damped, but the member is held down */
     HS_STANDING_DAMPED,    /* the last probe has succeeded, but the check has been flapping */
     HS_STANDING_KEPT,      /* the check last passed, and the member is silent but kept in service */
+    HS_STANDING_WARNING,   /* the worst check has a warning, and the member is ready */
     HS_STANDING_FAILING,
     HS_STANDING_DRAINED,
     HS_STANDING_DOWN,
@@ -110,9 +111,9 @@ struct hs_instances {
 
 /* A service exists while it has an instance. Members that have left have no instances. */
 struct hs_catalog_service {
-    struct hs_instances instances;       /* sorted by address, port and node ID */
-    uint32_t ready_n, reserve_n, kept_n; /* by standing */
-    bool needs_reserve;                  /* it has a reserve, and hs_topo.doubts_reach is set */
+    struct hs_instances instances;                  /* sorted by address, port and node ID */
+    uint32_t ready_n, reserve_n, kept_n, warning_n; /* by standing */
+    bool needs_reserve; /* it has a reserve, and hs_topo.doubts_reach is set */
     /* A hash of everything that is listed of its instances. Nodes that agree have equal digests. */
     uint64_t digest;
     uint64_t definitions_digest; /* covers only their definitions, member IDs and addresses */
@@ -149,7 +150,7 @@ enum { HS_TAG_DIGESTS = 2048 }; /* a change of a member with 16 instances touche
 
 struct hs_catalog {
     uint64_t version; /* the serial of the topology in which a service last changed or ended */
-    uint64_t flips_n; /* how often reserve instances have begun or ceased to count as passing */
+    uint64_t flips_n; /* how often fallback instances have begun or ceased to count as passing */
     struct hs_catalog_service **services; /* sorted by name */
     uint32_t services_n, served_n;        /* served_n: those with a passing instance */
     bool doubts_reach;                    /* as in the topology */
@@ -247,6 +248,9 @@ bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
 void hs_catalog_read_ahead(const struct hs_topo *t, const struct hs_instance *v, uint32_t n,
                            uint32_t i);
 
+/* Whether the member reports that one of its checks without a service is critical. */
+bool hs_catalog_reports_check(const struct hs_topo_node *n);
+
 /* Why the member is drained, or "". Only its instances announce the reason. The result is in the
  * snapshot. */
 const char *hs_catalog_drain_reason(const struct hs_topo *t, uint32_t node);
@@ -264,7 +268,8 @@ const struct hs_instance *hs_catalog_resolve(const struct hs_topo *t, const char
 bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node);
 /* Whether the node is out of service, and such a member also has its address. */
 bool hs_catalog_is_replaced(const struct hs_topo *t, uint32_t node);
-/* A hash of the IDs of all nodes with a namesake. Visits every member. */
+/* A hash of the IDs of all nodes with a namesake, and of which are replaced. Visits every member.
+ */
 uint64_t hs_catalog_namesakes(const struct hs_topo *t);
 
 /* ---- writing ---- */

@@ -34,7 +34,7 @@ bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, siz
 struct hs_registry_change {
     const char *why; /* NULL if the change was accepted */
     bool is_unknown; /* refused, because no instance or check has that ID */
-    uint64_t number; /* for hs_registry_progress() */
+    uint64_t number; /* for hs_registry_ticket() */
 };
 
 /* Replaces the configured instances. The first call completes the start. A section with an empty
@@ -44,7 +44,7 @@ struct hs_registry_change hs_registry_configure(struct hs_registry *r,
                                                 const struct hs_field_buffer *sections,
                                                 uint32_t interval_ms);
 /* Adds the one instance in `fields`, or replaces the registered instance with its ID. The instance
- * keeps its maintenance and the checks of hs_registry_add(), or all checks if `fields` has none.
+ * keeps its maintenance, and each check whose ID is not in `fields`.
  * The TTLs in `fields` and all times until deregistration start again.
  * On a full member, the instance replaces the longest-critical instances of its service.
  * With replaces_on_reuse, an instance that is new at its address and port replaces the failing
@@ -83,6 +83,8 @@ const char *hs_registry_drain_reason(struct hs_registry *r, char reason[HS_DRAIN
 
 /* The checks of the member as those of one definition, or NULL. The caller drops the listing. */
 struct hs_listing *hs_registry_member_checks(struct hs_registry *r);
+/* Rises after each change of that listing, which also posts hs_registry_conf.progress. */
+uint64_t hs_registry_member_version(const struct hs_registry *r);
 
 enum hs_registry_progress {
     HS_CHANGE_PENDING,
@@ -90,9 +92,18 @@ enum hs_registry_progress {
     HS_CHANGE_UNSAVED, /* the change is in the snapshot, but the save has failed and is retried */
 };
 
+/* The saves that one change needs. Later changes add nothing to them. */
+struct hs_registry_ticket {
+    uint64_t number;
+    uint64_t to_save[2]; /* for each file */
+};
+
+/* Call it before the next change. */
+struct hs_registry_ticket hs_registry_ticket(struct hs_registry *r, uint64_t number);
 /* Both need hs_registry_conf.progress. The first asks only for this node's snapshot. */
 bool hs_registry_is_shown(const struct hs_registry *r, uint64_t number);
-enum hs_registry_progress hs_registry_progress(struct hs_registry *r, uint64_t number);
+enum hs_registry_progress hs_registry_progress(const struct hs_registry *r,
+                                               struct hs_registry_ticket ticket);
 
 /* ---- the worker ---- */
 

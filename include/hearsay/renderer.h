@@ -54,7 +54,7 @@ struct hs_renderer_conf {
     void (*wake)(void *ctx);
     void *ctx;
     int64_t wait_ms;    /* for memory, while none is returned. 0: two seconds */
-    int64_t overdue_ms; /* see hs_renderer_is_overdue(). 0: ten seconds */
+    int64_t overdue_ms; /* see hs_renderer_is_overdue(). 0: one second */
     int64_t credit_ms;  /* see hs_render_resume_us(). 0: one second */
 };
 
@@ -76,9 +76,10 @@ struct hs_renderer *hs_renderer_create(const struct hs_renderer_conf *conf);
 void hs_renderer_stop(struct hs_renderer *r);
 /* Whether a rendering waits for memory. Takes no lock. */
 bool hs_renderer_is_short(const struct hs_renderer *r);
-/* Whether a rendering waits for memory, and a client that has had its text since that mono ms has
- * had `overdue_ms` to read it. The port then disconnects that client. Takes no lock. */
-bool hs_renderer_is_overdue(const struct hs_renderer *r, int64_t since_ms);
+/* Whether a rendering waits for memory, and a client that has had its text of n bytes since that
+ * mono ms has had enough time to read it: `overdue_ms`, and as much again for each 25 MB. The port
+ * then disconnects that client. Takes no lock. */
+bool hs_renderer_is_overdue(const struct hs_renderer *r, int64_t since_ms, size_t n);
 /* All renderings must have been dropped. */
 void hs_renderer_destroy(struct hs_renderer *r);
 

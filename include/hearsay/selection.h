@@ -5,6 +5,7 @@
  *   ready     the check passes, and this node reaches the member     always listed
  *   reserve   the same, but the member is held down or the check     listed if the reserve is
  *             is damped                                              larger than the ready group
+ *   warning   a check has a warning                                  listed if neither of those is
  *   kept      the check last passed, but the member is silent        listed last, and never counted
  *
  * A node that cannot tell which members it reaches (hs_topo.doubts_reach) always lists the reserve.
@@ -47,7 +48,7 @@ struct hs_selection {
     struct hs_query query;
     const struct hs_instance *v; /* the candidates, sorted by address */
     uint32_t n;
-    bool has_reserve;
+    bool has_reserve, has_warnings;
     const char *zone; /* NULL: all zones */
 };
 

@@ -19,10 +19,12 @@
 #include <sys/queue.h>
 
 enum {
-    WAIT_MS = 2000,     /* less than the timeouts of hearsayctl and Prometheus */
-    OVERDUE_MS = 10000, /* enough for the largest text at 200 Mbit/s */
-    CREDIT_MS = 1000,   /* a dozen of the longest lists need not wait */
-    REMIND_MS = 250,    /* while memory is short, so that the port looks for overdue readers */
+    WAIT_MS = 2000,        /* less than the timeouts of hearsayctl and Prometheus */
+    OVERDUE_MS = 1000,     /* less than WAIT_MS, so that stalled readers fail no other client */
+    READ_BYTES = 25000000, /* in each further OVERDUE_MS: 200 Mbit/s */
+    CREDIT_MS = 1000,      /* a dozen of the longest lists need not wait */
+    REMIND_MS = 100,       /* while memory is short, so that the port looks for overdue readers */
+    HALVINGS = 3, /* of the readers' time, one for each reminder, so that the oldest go first */
 };
 
 /* Queries fall into classes by their hash. A class is rare again after REST times the CPU time of
@@ -53,7 +55,7 @@ struct hs_renderer {
     pthread_t thread;
     cpu_set_t cpus;
     bool has_thread, stops;
-    atomic_bool is_short;
+    _Atomic int64_t short_at_ms; /* mono: since when a rendering waits for memory, or 0 */
     size_t bytes;
     int64_t resume_us, rare_at_ms[CLASSES]; /* mono */
     TAILQ_HEAD(, hs_rendering) queue, done, dropped;
@@ -134,7 +136,8 @@ static bool await_room(struct hs_renderer *r, const struct hs_rendering *x, size
             return true;
         if (now_ms >= until_ms)
             break;
-        atomic_store(&r->is_short, true);
+        if (!hs_renderer_is_short(r))
+            atomic_store(&r->short_at_ms, now_ms);
         r->conf.wake(r->conf.ctx);
         await_news(r, hs_min(until_ms - now_ms, REMIND_MS));
     }
@@ -152,7 +155,7 @@ static bool take(struct hs_quota *quota, size_t bytes)
     pthread_mutex_lock(&r->lock);
     bool has_room = !is_too_large && await_room(r, x, bytes);
     size_t limit = has_room ? 0 : allowance(r, x->bytes + bytes);
-    atomic_store(&r->is_short, false);
+    atomic_store(&r->short_at_ms, 0);
     r->bytes += has_room ? bytes : 0;
     x->bytes += has_room ? bytes : 0;
     pthread_mutex_unlock(&r->lock);
@@ -257,12 +260,15 @@ void hs_renderer_stop(struct hs_renderer *r)
 
 bool hs_renderer_is_short(const struct hs_renderer *r)
 {
-    return atomic_load(&r->is_short);
+    return atomic_load(&r->short_at_ms) != 0;
 }
 
-bool hs_renderer_is_overdue(const struct hs_renderer *r, int64_t since_ms)
+bool hs_renderer_is_overdue(const struct hs_renderer *r, int64_t since_ms, size_t n)
 {
-    return hs_renderer_is_short(r) && hs_clock().mono.ms - since_ms >= r->conf.overdue_ms;
+    int64_t allowed_ms = r->conf.overdue_ms + r->conf.overdue_ms * (int64_t)n / READ_BYTES;
+    int64_t short_at_ms = atomic_load(&r->short_at_ms), now_ms = hs_clock().mono.ms;
+    int64_t halvings_left = hs_max(HALVINGS - (now_ms - short_at_ms) / REMIND_MS, 0);
+    return short_at_ms != 0 && now_ms - since_ms >= allowed_ms * (INT64_C(1) << halvings_left);
 }
 
 void hs_renderer_destroy(struct hs_renderer *r)
@@ -332,7 +338,8 @@ const void *hs_rendering_args(const struct hs_rendering *x)
 
 bool hs_rendering_is_overdue(const struct hs_rendering *x)
 {
-    return hs_rendering_result(x) != NULL && hs_renderer_is_overdue(x->renderer, x->done_ms);
+    return hs_rendering_result(x) != NULL &&
+           hs_renderer_is_overdue(x->renderer, x->done_ms, x->result.n);
 }
 
 struct hs_rendering *hs_rendering_keep(struct hs_rendering *x)

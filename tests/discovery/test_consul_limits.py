@@ -173,7 +173,7 @@ class Limits(ConsulCase):
         self.assertIn(b"200 OK", waiter.recv(999))
         self.assertEqual([metric(peer, "hearsay_core_pfail_total") for peer in peers], [0, 0])
 
-    def test_every_size_of_request_gets_a_status_or_a_close(self):
+    def test_every_size_of_request_gets_a_status(self):
         def status(tags_n=1, tag="t", headers=""):
             query = "&".join([f"tag={tag}"] * tags_n)
             request = f"GET /v1/health/service/web?{query} HTTP/1.1\r\n{headers}\r\n"
@@ -185,11 +185,13 @@ class Limits(ConsulCase):
                     return ""
         self.assertEqual([status(n) for n in (100, 101, 1000)], ["200", "414", "414"])
         self.assertEqual(status(100, "t" * 74), "200")
-        for n in range(0, 20000, 97):
+        self.assertEqual(status(headers=f"a: {'b' * 30000}\r\n"), "200")
+        self.assertEqual(status(headers=f"Cookie: a={'b' * 15000}\r\n"), "200")
+        for n in range(0, 40000, 97):
             for request in ((1, "t" * n), (100, "t" * (n // 100)), (100, "t", f"a: {'b' * n}\r\n"),
                             (1, "t", "a: b\r\n" * (n // 50)),
                             (1, "t", f"Cookie: {'a=b; ' * (n // 50)}\r\n")):
-                self.assertIn(status(*request), ("200", "414", "431", ""))
+                self.assertIn(status(*request), ("200", "414", "431"), n)
 
     def test_a_low_limit_of_files_leaves_room_for_queries_and_members(self):
         node = self.agent(2, "--cluster-nodes-max", 16384, seed=2, preexec_fn=limit_files(4096))

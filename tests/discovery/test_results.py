@@ -125,7 +125,7 @@ class Targets(ConsulCase):
             self.becomes(lambda: statuses(node), {"service:web": UP if minutes == 1 else "warning"})
         self.assertEqual(probes.qsize(), 2)
 
-    def test_damping_changes_the_selection_but_no_status(self):
+    def test_damping_changes_the_selection_but_no_checks_status(self):
         paths, _ = self.scripted(9)
         node = self.agent(1, "--service", "web", 1, "none", "id=steady")
         self.ready(node)
@@ -134,7 +134,7 @@ class Targets(ConsulCase):
         node.api.register(Name="web", Check=probe(9, Interval="50ms"))
         self.becomes(lambda: results(node)["service:web"],
                      (UP, "the check succeeds, but has been flapping"))
-        self.assertEqual(node.api.call("GET", "agent/health/service/id/web")[0], 200)
+        self.assertEqual(node.api.call("GET", "agent/health/service/id/web")[0], 429)
         self.assertEqual(node.api.get("health/state/critical"), [])
         self.assertEqual(node.api.health("web"), {"steady": [UP, UP], "web": [UP, UP]})
         self.assertEqual(list(node.api.health("web", "?passing")), ["steady"])

@@ -26,11 +26,12 @@ enum {
     META,
     REASON,
     OTHER_ZONE,
+    CHECK,
     FIELDS
 };
 static const char *const keys[FIELDS] = {
-    "service", "member",   "id",           "address", "port",   "state",     "error",
-    "tags",    "instance", "service_tags", "meta",    "reason", "other-zone"};
+    "service", "member",   "id",           "address", "port",   "state",      "error",
+    "tags",    "instance", "service_tags", "meta",    "reason", "other-zone", "check"};
 
 /* False at the end of the list. */
 static bool shift_instance(struct hs_reply *list, struct hs_reply f[FIELDS])
@@ -79,6 +80,8 @@ static void json_instances(struct hs_reply list)
         fields_json(f);
         if (f[REASON].n > 0)
             json_text("reason", f[REASON].text, f[REASON].n);
+        if (f[CHECK].n > 0)
+            json_text("check", f[CHECK].text, f[CHECK].n);
         json_close('}');
     }
     json_close(']');
@@ -133,8 +136,9 @@ static void add_row(struct table *t, const struct hs_reply *f, bool has_details)
         table_add_text(t, PLAIN, f[INSTANCE].text, f[INSTANCE].n);
         add_tags(t, f[SERVICE_TAGS]);
     }
-    /* The column is left out while all instances are ready. */
+    /* These columns are left out while they are empty. */
     table_add_text(t, PLAIN, f[REASON].text, is_ready ? 0 : f[REASON].n);
+    table_add_text(t, PLAIN, f[CHECK].text, f[CHECK].n);
 }
 
 static void print_instances(struct hs_reply list)
@@ -142,9 +146,9 @@ static void print_instances(struct hs_reply list)
     struct table t;
     bool has_details = needs_details(list);
     if (has_details)
-        table_init(&t, WORDS(COLUMNS, "INSTANCE", "TAGS", "REASON"));
+        table_init(&t, WORDS(COLUMNS, "INSTANCE", "TAGS", "REASON", "CHECK"));
     else
-        table_init(&t, WORDS(COLUMNS, "REASON"));
+        table_init(&t, WORDS(COLUMNS, "REASON", "CHECK"));
     for (struct hs_reply f[FIELDS]; shift_instance(&list, f);)
         add_row(&t, f, has_details);
     table_print(&t);

@@ -16,7 +16,7 @@ struct write {
 static const char *accept_change(const struct write *w, const char *id,
                                  struct hs_registry_change change)
 {
-    w->request->change = change.number;
+    w->request->change = hs_registry_ticket(w->server->node.registry, change.number);
     if (change.why != NULL)
         refuse(w->reader.refusal, change.is_unknown ? MHD_HTTP_NOT_FOUND : MHD_HTTP_BAD_REQUEST,
                "'%.128s': %s", id, change.why);
@@ -98,9 +98,11 @@ static void maintain_member(const struct write *w)
 {
     const struct hs_consul_node *node = &w->server->node;
     bool enables = read_flag(w, "enable"), was_drained = agent_follow_drain(w->server);
-    w->request->effect = enables ? EFFECT_DRAIN : EFFECT_UNDRAIN;
+    w->request->effect = EFFECT_DRAIN;
     if (!is_refused(w) && !node->drain(node->ctx, enables))
         refuse(w->reader.refusal, MHD_HTTP_SERVICE_UNAVAILABLE, "the owner thread is stalled");
+    if (!is_refused(w))
+        w->server->wants_drain = enables;
     if (!is_refused(w) && enables && !was_drained)
         hs_registry_explain_drain(node->registry, reason_of(w));
 }
@@ -209,15 +211,16 @@ void agent_submit(struct hs_consul *s, struct request *q, const char *path, stru
     json_decref(w.body);
 }
 
-enum hs_registry_progress agent_progress(const struct hs_consul *s, const struct request *q)
+/* A drain or its end that a later request has replaced is done when that request is done. */
+static enum hs_registry_progress read_progress(const struct hs_consul *s, const struct request *q)
 {
     if (q->effect == EFFECT_CHANGE)
         return hs_registry_progress(s->node.registry, q->change);
     if (q->effect == EFFECT_REPORT) /* a reporter that waited for the disk would miss its TTL */
-        return hs_registry_is_shown(s->node.registry, q->change) ? HS_CHANGE_DONE
-                                                                 : HS_CHANGE_PENDING;
+        return hs_registry_is_shown(s->node.registry, q->change.number) ? HS_CHANGE_DONE
+                                                                        : HS_CHANGE_PENDING;
     const struct hs_published *view = consul_view(s);
-    bool is_shown = view->topo->nodes[0].is_drained == (q->effect == EFFECT_DRAIN);
+    bool is_shown = view->topo->nodes[0].is_drained == s->wants_drain;
     enum hs_registry_progress progress = HS_CHANGE_PENDING;
     if (is_shown && view->is_drain_saved)
         progress = HS_CHANGE_DONE;
@@ -225,4 +228,11 @@ enum hs_registry_progress agent_progress(const struct hs_consul *s, const struct
         progress = HS_CHANGE_UNSAVED;
     hs_published_drop(view);
     return progress;
+}
+
+enum hs_registry_progress agent_progress(const struct hs_consul *s, struct request *q)
+{
+    if (q->progress == HS_CHANGE_PENDING)
+        q->progress = read_progress(s, q);
+    return q->progress;
 }

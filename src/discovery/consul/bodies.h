@@ -123,6 +123,7 @@ struct check_list {
     enum check_status wanted;
     bool is_keyed; /* by ID, for an object */
     enum check_status worst;
+    uint64_t instances; /* a digest for the ModifyIndex of serfHealth, or 0 */
 };
 
 /* The status that the query asks for. */
@@ -133,8 +134,9 @@ void check_list_add(struct check_list *l, const struct hs_description *about, un
 /* The member's state, and its drain. */
 void check_list_add_node(struct check_list *l, bool is_alive);
 void check_list_add_drain(struct check_list *l);
-/* `own` is from hs_registry_member_checks(). */
-void check_list_add_own(struct check_list *l, const struct hs_listing *own);
+/* The checks without a service, which the snapshot has only within instances. For another member,
+ * one check stands for all that fail. */
+void check_list_add_own(struct check_list *l);
 
 /* ---- tag_lists.c: catalog/services ---- */
 
@@ -159,6 +161,7 @@ struct body {
     size_t n;
     unsigned status;
     bool is_json;
+    uint64_t own_checks; /* hs_registry_member_version() before the text was written */
 };
 
 /* For the endpoints from AGENT_SERVICES to AGENT_HEALTH_NAME. May change `status` and `is_json`. */

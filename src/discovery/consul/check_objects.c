@@ -17,6 +17,7 @@ enum check_status check_status_of(const struct query *q)
 struct check {
     const char *id, *name, *notes, *output;
     enum check_status status;
+    uint64_t hash; /* of further facts for the ModifyIndex */
 };
 
 /* Notes the status, and says whether to write the check. */
@@ -26,12 +27,15 @@ static bool admit(struct check_list *l, enum check_status status)
     return l->out != NULL && (l->wanted == CHECK_ANY || l->wanted == status);
 }
 
-/* `d` is NULL for a check of the member itself. */
+/* `d` is NULL for a check of the member itself. Consul's Go watches ignore a new index with an
+ * equal body, and Traefik watches only checks and tags, so the ModifyIndex covers the member's
+ * address. */
 static void put_check(const struct check_list *l, const struct hs_definition *d, struct check c)
 {
     const char *texts[] = {c.id, c.name, c.notes, status_names[c.status], c.output};
     char node[HS_NODE_NAME_SIZE];
-    uint64_t hash = d != NULL ? object_hash_of(d) : 0;
+    uint64_t hash = object_add_to_hash(d != NULL ? object_hash_of(d) : c.hash,
+                                       hs_catalog_address(l->from->topo, l->node));
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
         hash = object_add_to_hash(hash, texts[i]);
     if (l->is_keyed)
@@ -62,14 +66,17 @@ void check_list_add_drain(struct check_list *l)
     put_check(l, NULL,
               (struct check){"_node_maintenance", "Node Maintenance Mode",
                              reason[0] != '\0' ? reason : "The member is drained", "",
-                             CHECK_CRITICAL});
+                             CHECK_CRITICAL, 0});
 }
 
 void check_list_add_node(struct check_list *l, bool is_alive)
 {
-    struct check state = {"serfHealth", "Serf Health Status", "",
+    struct check state = {"serfHealth",
+                          "Serf Health Status",
+                          "",
                           is_alive ? "Agent alive and reachable" : "Agent not live or unreachable",
-                          is_alive ? CHECK_PASSING : CHECK_CRITICAL};
+                          is_alive ? CHECK_PASSING : CHECK_CRITICAL,
+                          l->instances};
     if (admit(l, state.status))
         put_check(l, NULL, state);
     check_list_add_drain(l);
@@ -96,7 +103,7 @@ static void add_defined(struct check_list *l, const struct hs_definition *d, str
     put_check(l, d,
               (struct check){id, hs_fields_get(f, "check-name=", d != NULL ? title : id),
                              hs_fields_get(f, "check-notes=", ""), hs_services_error(result, error),
-                             status_of(result)});
+                             status_of(result), 0});
 }
 
 void check_list_add(struct check_list *l, const struct hs_description *about, unsigned owners)
@@ -117,13 +124,32 @@ void check_list_add(struct check_list *l, const struct hs_description *about, un
     snprintf(id, sizeof(id), "_service_maintenance:%s", d->id);
     put_check(l, d,
               (struct check){id, "Service Maintenance Mode",
-                             hs_fields_get(d->fields, "maintenance=", ""), "", CHECK_CRITICAL});
+                             hs_fields_get(d->fields, "maintenance=", ""), "", CHECK_CRITICAL, 0});
 }
 
-void check_list_add_own(struct check_list *l, const struct hs_listing *own)
+static void add_reported(struct check_list *l)
 {
+    const struct hs_topo_node *n = &l->from->topo->nodes[l->node];
+    if (hs_catalog_reports_check(n) && admit(l, CHECK_CRITICAL))
+        put_check(l, NULL,
+                  (struct check){"_node_checks", "Node Checks", "",
+                                 "A check fails; agent/checks on that member names it",
+                                 CHECK_CRITICAL, 0});
+}
+
+void check_list_add_own(struct check_list *l)
+{
+    if (l->node != 0) {
+        add_reported(l);
+        return;
+    }
+    struct hs_listing *own =
+        l->from->registry != NULL ? hs_registry_member_checks(l->from->registry) : NULL;
+    if (own == NULL)
+        return;
     const uint16_t *result = own->results;
     for (struct hs_fields rest = own->definitions->v[0].fields, f;
          hs_fields_shift(&rest, "check=", &f); result++)
         add_defined(l, NULL, f, *result);
+    hs_listing_drop(own);
 }

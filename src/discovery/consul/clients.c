@@ -50,7 +50,7 @@ static void set_state(struct hs_consul *s, struct client *client, enum client_st
     if (client->state != CLIENT_EXEMPT)
         TAILQ_REMOVE(&s->clients, client, link);
     client->state = state;
-    client->has_rendering = false;
+    client->rendering_n = 0;
     if (state != CLIENT_EXEMPT)
         TAILQ_INSERT_TAIL(&s->clients, client, link);
 }
@@ -61,14 +61,14 @@ void clients_set_state(struct hs_consul *s, struct MHD_Connection *c, enum clien
               state);
 }
 
-void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, bool is_rendering)
+void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, size_t rendering_n)
 {
     struct client *client =
         MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     set_state(s, client, CLIENT_RECEIVING);
     if (client == NULL)
         return;
-    client->has_rendering = is_rendering;
+    client->rendering_n = rendering_n;
     client->receiving_at_ms = hs_clock().mono.ms;
 }
 
@@ -143,7 +143,7 @@ bool clients_make_room(struct hs_consul *s)
 void clients_drop_slowest_reader(struct hs_consul *s)
 {
     struct client *client = TAILQ_FIRST(&s->clients);
-    while (client != NULL && (client->state != CLIENT_RECEIVING || client->has_rendering))
+    while (client != NULL && (client->state != CLIENT_RECEIVING || client->rendering_n > 0))
         client = TAILQ_NEXT(client, link);
     if (client != NULL)
         drop(s, client, HS_CONSUL_REPLIES);
@@ -153,7 +153,8 @@ void clients_drop_overdue_readers(struct hs_consul *s)
 {
     for (struct client *next, *client = TAILQ_FIRST(&s->clients); client != NULL; client = next) {
         next = TAILQ_NEXT(client, link);
-        if (client->has_rendering && hs_renderer_is_overdue(s->renderer, client->receiving_at_ms))
+        if (client->rendering_n > 0 &&
+            hs_renderer_is_overdue(s->renderer, client->receiving_at_ms, client->rendering_n))
             drop(s, client, HS_CONSUL_REPLIES);
     }
 }

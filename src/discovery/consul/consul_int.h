@@ -25,7 +25,10 @@
 
 enum {
     TOPIC_BUCKETS = 2048,
-    CONNECTION_BYTES = 16 << 10, /* for the headers of a request and of its reply */
+    /* For the headers of a request and of its reply. libmicrohttpd maps more than 32 KiB on its
+     * own, so a close returns that memory to the kernel. */
+    CONNECTION_BYTES = 36 << 10,
+    URL_BYTES_MAX = 8000,
     BODY_MAX = 128 << 10,
     WHY_SIZE = 400,
     TAG_MEMOS = 8, /* queries with different filters seldom share one, and a memo can take 1 MB */
@@ -67,6 +70,8 @@ uint64_t index_next(struct last_index *last, uint64_t hash, hs_wall now);
 uint64_t index_of_part(uint64_t index, uint64_t hash);
 /* Whether a client that sends `asked` has the current content. */
 bool index_is_current(uint64_t asked, uint64_t current);
+/* The index for a client that has sent `asked`, which another process may have given out. */
+uint64_t index_for_client(uint64_t asked, uint64_t current);
 
 /* ---- refusals.c ---- */
 
@@ -97,6 +102,8 @@ bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buff
 int query_flag(struct MHD_Connection *c, const char *name);
 /* A route with a final slash matches every path below it. */
 bool query_path_matches(const char *path, const char *route);
+/* The path without empty and dot segments, which may lie in `buf`. An ID stays as it is. */
+const char *query_clean_path(const char *path, char buf[URL_BYTES_MAX + 1]);
 bool query_refuse_path(const char *path, struct refusal *r);
 
 /* ---- topics.c: the current reply and index of each distinct query ---- */
@@ -107,12 +114,14 @@ struct edition {
     uint64_t basis;        /* equal in snapshots that give the same reply */
     uint64_t hash;         /* behind the index */
     uint64_t subject_hash; /* behind its stamp; covers a whole service, whatever the filters */
+    uint64_t own_checks;   /* as in struct body */
 };
 
 struct topic {
     struct topic *next;
     struct MHD_Response *response;  /* NULL before the first reply, and while next_text is set */
     struct hs_rendering *text;      /* the body of the response, if the renderer has written it */
+    struct short_text *short_text;  /* the body otherwise */
     struct hs_rendering *next_text; /* under way, or NULL */
     struct edition edition;
     uint64_t index;      /* 0 before the first reply */
@@ -132,6 +141,7 @@ struct topics {
     size_t bytes, bytes_kept;  /* bytes_kept: after the last eviction */
     size_t bytes_outdated;     /* in replies that no topic has any more, but a client still reads */
     uint64_t state, namesakes; /* topics_state() of the last snapshot, and its namesakes */
+    uint64_t own_checks;       /* hs_registry_member_version() at the last look */
 };
 
 /* Differs between two snapshots if any reply may differ. */
@@ -146,6 +156,8 @@ bool topics_render(struct topics *all, struct topic *t, const struct hs_publishe
 /* Makes a finished rendering the topic's reply, and keeps it. False if out of memory. */
 bool topics_install_rendering(struct topics *all, struct topic *t, struct hs_rendering *x,
                               struct edition edition);
+/* A new response with the body of the topic's response, and another index. NULL: no memory. */
+struct MHD_Response *topics_respond(struct topic *t, uint64_t index);
 /* Lets go of the reply. The index stays. */
 void topics_retire(struct topics *all, struct topic *t);
 /* A request no longer needs the topic. */
@@ -170,7 +182,7 @@ enum request_state {
 };
 
 /* What a write waits for. */
-enum effect { EFFECT_CHANGE, EFFECT_REPORT, EFFECT_DRAIN, EFFECT_UNDRAIN };
+enum effect { EFFECT_CHANGE, EFFECT_REPORT, EFFECT_DRAIN };
 
 struct request {
     struct MHD_Connection *connection;
@@ -184,8 +196,9 @@ struct request {
     uint64_t version;    /* of the snapshot at its arrival; the reply is not older */
     uint64_t failures_n; /* of the topic when the wait began */
     enum effect effect;
-    uint64_t change; /* of checks.h */
-    char *body;      /* of a write */
+    struct hs_registry_ticket change;
+    enum hs_registry_progress progress; /* of a write; final once it is not pending */
+    char *body;                         /* of a write */
     size_t body_n, body_max, received_n;
     bool is_abridged; /* the body, which is then shorter than what was received */
     struct abridger abridger;
@@ -203,7 +216,7 @@ struct client {
     TAILQ_ENTRY(client) link;
     enum client_state state;
     int fd;
-    bool has_rendering;      /* it receives a text of the renderer */
+    size_t rendering_n;      /* the size of the renderer's text that it receives, or 0 */
     int64_t receiving_at_ms; /* mono: since when. A cached text can be far older */
 };
 
@@ -219,6 +232,7 @@ struct hs_consul {
     struct absences absences;
     struct refusals refusals;
     bool is_undrained; /* at the last look */
+    bool wants_drain;  /* the last request to agent/maintenance has enabled it */
     struct MHD_Daemon *daemon;
     int epoll_fd, listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n, connections_n, connections_max;
@@ -265,7 +279,7 @@ bool agent_follow_drain(struct hs_consul *s);
 bool agent_has_route(const char *path);
 bool agent_is_report(const char *path);
 void agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
-enum hs_registry_progress agent_progress(const struct hs_consul *s, const struct request *q);
+enum hs_registry_progress agent_progress(const struct hs_consul *s, struct request *q);
 
 /* clients.c. clients_notify() is a callback of libmicrohttpd. */
 void clients_notify(void *server, struct MHD_Connection *c, void **client,
@@ -280,8 +294,8 @@ bool clients_make_room(struct hs_consul *s);
 /* Whether a client has connected, and has not sent its first request yet. */
 bool clients_has_new(const struct hs_consul *s);
 void clients_drop_slowest_reader(struct hs_consul *s);
-/* The client receives a topic's reply, which the renderer may have written. */
-void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, bool is_rendering);
+/* The client receives a topic's reply. `rendering_n` is its size if the renderer has written it. */
+void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, size_t rendering_n);
 void clients_drop_overdue_readers(struct hs_consul *s);
 /* Answers a new socket with 429, and closes it. */
 void clients_turn_away(struct hs_consul *s, int fd);
@@ -298,6 +312,8 @@ void renders_collect(struct hs_consul *s, struct topic *t);
 /* waiters.c */
 void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms);
 void waiters_wake(struct hs_consul *s, struct request *q, enum request_state state);
+/* The member's own checks can change without a new snapshot. Call before a read or a review. */
+void waiters_follow_own_checks(struct hs_consul *s);
 /* Wakes the requests that can be answered. */
 void waiters_review(struct hs_consul *s, bool has_renderings);
 /* Whether blocking queries have used up their share of this thread's time. */

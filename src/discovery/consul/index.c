@@ -36,3 +36,16 @@ bool index_is_current(uint64_t asked, uint64_t current)
     uint64_t difference = (asked - current) & HASH_MASK;
     return difference == 0 || (difference == 1 && asked > current);
 }
+
+/* Some clients ignore a reply unless its index is higher. The stamp of the request lifts only this
+ * reply, so that a client with a wrong index cannot push the index of others to its limit. */
+uint64_t index_for_client(uint64_t asked, uint64_t current)
+{
+    if (asked <= current || asked > (uint64_t)INT64_MAX - 2 * HASH_MASK)
+        return current;
+    if (index_is_current(asked, current))
+        return asked - ((asked - current) & HASH_MASK);
+    uint64_t index = index_of_part(asked, current);
+    index += index < asked ? HASH_MASK + 1 : 0;
+    return asked < INDEX_LIMIT && index >= INDEX_LIMIT ? current : index;
+}

@@ -70,7 +70,9 @@ static void put_instances(struct output *o, enum endpoint endpoint)
                 (in->standing == HS_STANDING_KEPT ? PLACE_KEPT : place_of(o, in->node)) != place)
                 continue;
             enum hs_instance_state state = hs_selection_state(&s, in);
-            if ((only_passing && state != HS_INSTANCE_PASSING) ||
+            /* As in Consul, a client that asks for passing instances gets no warning. */
+            bool passes = state == HS_INSTANCE_PASSING && in->standing != HS_STANDING_WARNING;
+            if ((only_passing && !passes) ||
                 (state == HS_INSTANCE_DOWN && hs_catalog_is_replaced(t, in->node)))
                 continue;
             hs_catalog_describe(t, in->node, in->index, &about);
@@ -105,7 +107,12 @@ static void put_checks_of_node(struct output *o, uint32_t node)
     bool is_alive = hs_catalog_is_in_service(&t->nodes[node]);
     for (uint32_t i = 0; !is_alive && hs_catalog_instance_at(t, node, i, &s); i++)
         is_alive = hs_catalog_state(t, &t->nodes[node], &s) != HS_INSTANCE_DOWN;
+    /* An instance without a check shows only in this digest. */
+    for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++)
+        checks.instances += object_hash_of(&about.definition);
     check_list_add_node(&checks, is_alive);
+    if (!hs_catalog_instance_at(t, node, 0, &s))
+        check_list_add_own(&checks);
     for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++) {
         enum hs_instance_state state = hs_catalog_state(t, &t->nodes[node], &about.service);
         unsigned shown = state == HS_INSTANCE_DOWN && is_alive ? AS_HELD_DOWN : 0U;
@@ -130,7 +137,7 @@ static void put_nodes(struct output *o, enum endpoint endpoint)
     if (sorted == NULL)
         return;
     for (uint32_t i = 0; i < t->nodes_n; i++)
-        if ((o->status < CHECK_WARNING || alerts_of(t, i, o->status) > 0) &&
+        if ((o->status < CHECK_WARNING || i == 0 || alerts_of(t, i, o->status) > 0) &&
             (is_listed(&t->nodes[i]) || (endpoint == AGENT_MEMBERS && t->nodes[i].has_left)) &&
             filter_takes_node(&o->filter, i))
             sorted[n++] = &t->nodes[i];
@@ -216,6 +223,8 @@ struct body lists_render(const struct source *from, const struct query *q, struc
                        .status = check_status_of(q),
                        .is_near = hs_fields_number(q->key, "near=", 0) == 1};
     struct body body = {.status = MHD_HTTP_OK, .is_json = true};
+    if (from->registry != NULL)
+        body.own_checks = hs_registry_member_version(from->registry);
     if (q->endpoint >= AGENT_SERVICES && q->endpoint <= AGENT_HEALTH_NAME)
         local_put(&o.text, from, q, &body);
     else if (q->endpoint == CATALOG_SERVICES)

@@ -15,32 +15,31 @@ static const struct {
                 {"critical", MHD_HTTP_SERVICE_UNAVAILABLE},
                 {"maintenance", MHD_HTTP_SERVICE_UNAVAILABLE}};
 
-/* The snapshot has the member's own checks only while the member has an instance. */
 static void put_checks_by_id(struct hs_buffer *out, const struct source *from)
 {
     struct check_list checks = {.out = out, .from = from, .is_keyed = true};
-    struct hs_listing *own =
-        from->registry != NULL ? hs_registry_member_checks(from->registry) : NULL;
     struct hs_description about;
     hs_json_open(out, NULL, '{');
     check_list_add_drain(&checks);
-    if (own != NULL)
-        check_list_add_own(&checks, own);
-    hs_listing_drop(own);
+    check_list_add_own(&checks);
     for (uint32_t i = 0; hs_catalog_describe(from->topo, 0, i, &about); i++)
         check_list_add(&checks, &about, OF_INSTANCE);
     hs_json_close(out, '}');
 }
 
+/* The checks of a damped or held-down instance pass, but a deployment that waits for status 200
+ * must not go on while the answers omit that instance. */
 static enum verdict verdict_of(const struct source *from, const struct hs_description *about)
 {
     struct check_list checks = {.from = from};
     if (about->definition.is_in_maintenance || from->topo->nodes[0].is_drained)
         return MAINTENANCE;
     check_list_add(&checks, about, OF_INSTANCE | OF_MEMBER);
-    return checks.worst == CHECK_CRITICAL  ? CRITICAL
-           : checks.worst == CHECK_WARNING ? WARNING
-                                           : PASSING;
+    if (checks.worst == CHECK_CRITICAL)
+        return CRITICAL;
+    bool is_listed =
+        hs_catalog_state(from->topo, from->topo->nodes, &about->service) == HS_INSTANCE_PASSING;
+    return checks.worst == CHECK_WARNING || !is_listed ? WARNING : PASSING;
 }
 
 static void put_health_of(struct hs_buffer *out, const struct source *from,

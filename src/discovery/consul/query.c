@@ -146,6 +146,34 @@ static const struct route *find_route(const char *path)
     return NULL;
 }
 
+/* Consul redirects to the clean path. A direct answer also works for writes, which many clients
+ * repeat as a GET. */
+const char *query_clean_path(const char *path, char buf[URL_BYTES_MAX + 1])
+{
+    size_t n = 0;
+    while (path[0] == '/' && path[1] == '/')
+        path++;
+    if (path[0] != '/' || (strstr(path, "//") == NULL && strstr(path, "/.") == NULL))
+        return path;
+    if (query_path_matches(path, "/v1/agent/service/") ||
+        query_path_matches(path, "/v1/agent/check/") ||
+        query_path_matches(path, "/v1/agent/health/service/id/"))
+        return path;
+    HS_ASSERT(strlen(path) <= URL_BYTES_MAX);
+    for (size_t len; *path != '\0'; path += len) {
+        len = 1 + strcspn(path + 1, "/");
+        if (len == strlen("/..") && strncmp(path, "/..", len) == 0) {
+            const char *parent = memrchr(buf, '/', n);
+            n = parent != NULL ? (size_t)(parent - buf) : 0;
+        } else if (strncmp(path, "/.", len) != 0 || path[len] == '\0') {
+            memcpy(buf + n, path, len);
+            n += len;
+        }
+    }
+    buf[n] = '\0';
+    return buf;
+}
+
 static bool wants_text(struct MHD_Connection *c)
 {
     const char *format = parameter(c, "format");

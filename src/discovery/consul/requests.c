@@ -9,11 +9,13 @@
 #include "hearsay/url_limit.h"
 
 #include <stdlib.h>
+#include <sys/socket.h>
 
 enum {
     BODIES_MAX = 4 << 20,     /* bytes in all unfinished writes */
-    URL_BYTES_MAX = 8000,     /* beyond either limit, a request gets 414 */
-    URL_PARAMETERS_MAX = 100, /* each takes 64 of the CONNECTION_BYTES */
+    URL_PARAMETERS_MAX = 100, /* beyond this or URL_BYTES_MAX, a request gets 414 */
+    VALUE_BYTES = 64,         /* of the CONNECTION_BYTES, for each parameter, header and cookie */
+    HEADERS_MAX = 32 << 10,   /* leaves room for the headers of the reply */
     WRITE_WAIT_MS = 10000,
     JITTER_PART = 16,       /* as in Consul */
     RENDER_WAIT_MS = 60000, /* after which a request looks at its topic again */
@@ -55,6 +57,26 @@ void *requests_check_url(void *server, const char *url, struct MHD_Connection *c
     hs_url_refuse(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
                   "the URL exceeds 8,000 bytes or 100 parameters");
     return server;
+}
+
+/* libmicrohttpd closes without a status if a request leaves no room for the headers of its reply.
+ * It keeps a second copy of the cookies. */
+static bool refuse_large_headers(struct MHD_Connection *c)
+{
+    static const char reply[] = "HTTP/1.1 431 Request Header Fields Too Large\r\n"
+                                "Connection: close\r\nContent-Type: text/plain\r\n"
+                                "Content-Length: 37\r\n\r\nthe URL and the headers exceed 32 KiB";
+    const char *cookies = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Cookie");
+    int values_n = MHD_get_connection_values(
+        c, (enum MHD_ValueKind)(MHD_HEADER_KIND | MHD_COOKIE_KIND | MHD_GET_ARGUMENT_KIND), NULL,
+        NULL);
+    if (MHD_get_connection_info(c, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)->header_size +
+            (cookies != NULL ? strlen(cookies) : 0) + VALUE_BYTES * (size_t)values_n <=
+        HEADERS_MAX)
+        return false;
+    (void)send(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, reply,
+               sizeof(reply) - 1, MSG_NOSIGNAL);
+    return true;
 }
 
 void requests_end(void *server, struct MHD_Connection *c, void **request,
@@ -208,13 +230,19 @@ static enum MHD_Result await_rendering(struct hs_consul *s, struct request *q)
                                       : send_unavailable(q, HS_RENDER_NO_MEMORY);
 }
 
-static enum MHD_Result send_topic(struct hs_consul *s, struct request *q)
+static enum MHD_Result send_topic(struct hs_consul *s, struct request *q, uint64_t asked)
 {
-    const struct topic *t = q->topic;
-    clients_set_receiving(s, q->connection, t->text != NULL);
+    struct topic *t = q->topic;
+    uint64_t index = index_for_client(asked, t->index);
+    struct MHD_Response *response = index == t->index ? t->response : topics_respond(t, index);
+    if (response == NULL)
+        return send_unavailable(q, HS_RENDER_NO_MEMORY);
+    clients_set_receiving(s, q->connection, t->text != NULL ? t->body_n : 0);
     if (s->is_finishing) /* the client's next request must go to the next process */
-        MHD_add_response_header(t->response, MHD_HTTP_HEADER_CONNECTION, "close");
-    enum MHD_Result result = MHD_queue_response(q->connection, t->status, t->response);
+        MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
+    enum MHD_Result result = MHD_queue_response(q->connection, t->status, response);
+    if (response != t->response)
+        MHD_destroy_response(response);
     refer(s, q, NULL);
     return result;
 }
@@ -251,7 +279,7 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
             s->reviewed = 0; /* the last review may have seen the change, but not this request */
         return block(s, q, query->wait_ms, t->index);
     }
-    return t->response != NULL ? send_topic(s, q) : await_rendering(s, q);
+    return t->response != NULL ? send_topic(s, q, query->index) : await_rendering(s, q);
 }
 
 static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
@@ -260,7 +288,8 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
     /* Fabio always watches these keys, and pauses only after an error. */
     if (query->endpoint == FABIO_KEYS)
         return may_block(s, q, query) ? block(s, q, query->wait_ms, query->index)
-                                      : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
+                                      : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "",
+                                                   query->index > 1 ? query->index : 1);
     if (!can_answer(s, query, view))
         return send_unavailable(q, query->endpoint >= AGENT_SERVICES && s->node.first_change != 0
                                        ? "this node has just started, and is loading its instances"
@@ -284,8 +313,10 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
     struct request *q = *request;
     struct refusal r = {0};
     struct query query;
-    if (*request == server)
+    char clean[URL_BYTES_MAX + 1];
+    if (*request == server || (q == NULL && refuse_large_headers(c)))
         return MHD_NO;
+    path = query_clean_path(path, clean);
     if (q == NULL) {
         if ((*request = q = hs_alloc(sizeof(*q))) == NULL)
             return MHD_NO;
@@ -307,6 +338,7 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
         return send_refusal(s, q, path, &r);
     if (s->node.first_change != 0 && hs_registry_is_shown(s->node.registry, s->node.first_change))
         s->node.first_change = 0;
+    waiters_follow_own_checks(s);
     const struct hs_published *view = consul_view(s);
     enum MHD_Result result = answer_read(s, q, &query, view);
     hs_published_drop(view);

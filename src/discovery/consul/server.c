@@ -159,6 +159,7 @@ void server_turn(struct hs_consul *s, int max_ms)
         topics_retire_rendered(&s->topics);
         clients_drop_overdue_readers(s);
     }
+    waiters_follow_own_checks(s);
     waiters_review(s, has_renderings);
     MHD_run(s->daemon);
     if (s->topics.bytes_outdated > OUTDATED_BYTES_MAX)

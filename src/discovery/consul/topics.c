@@ -29,34 +29,48 @@ uint64_t topics_state(const struct hs_topo *t)
 }
 
 /* A body, which lives until its topic and its last reader have let it go. */
-struct rendering {
+struct short_text {
     struct topics *all;
     char *body;
     size_t n;
+    uint32_t responses_n;
+    bool is_json;
 };
 
-static void release(void *rendering)
+static void release(void *text)
 {
-    struct rendering *r = rendering;
+    struct short_text *r = text;
+    if (--r->responses_n > 0)
+        return;
     r->all->bytes_outdated -= r->n;
     hs_free(r->body);
     hs_free(r);
 }
 
-/* Takes over the body. NULL: no memory. */
-static struct MHD_Response *create_response(struct topics *all, struct body body, uint64_t index)
+static struct MHD_Response *respond_short(struct short_text *r, size_t n, uint64_t index)
 {
-    struct rendering *r = hs_alloc(sizeof(*r));
-    if (r == NULL) {
-        hs_free(body.text);
-        return NULL;
-    }
-    *r = (struct rendering){.all = all, .body = body.text};
-    struct MHD_Response *response = reply_create(
-        body.text, body.n, release, r, body.is_json ? "application/json" : REPLY_TEXT_TYPE, index);
-    if (response != NULL)
-        r->n = body.n;
-    return response;
+    r->responses_n++;
+    return reply_create(r->body, n, release, r, r->is_json ? "application/json" : REPLY_TEXT_TYPE,
+                        index);
+}
+
+static void release_rendering(void *rendering)
+{
+    hs_rendering_drop(rendering);
+}
+
+static struct MHD_Response *respond_long(struct hs_rendering *x, uint64_t index)
+{
+    const struct hs_rendered *text = hs_rendering_result(x);
+    return reply_create(text->text, text->n, release_rendering, hs_rendering_keep(x),
+                        "application/json", index);
+}
+
+struct MHD_Response *topics_respond(struct topic *t, uint64_t index)
+{
+    HS_ASSERT(t->response != NULL);
+    return t->text != NULL ? respond_long(t->text, index)
+                           : respond_short(t->short_text, t->body_n, index);
 }
 
 void topics_retire(struct topics *all, struct topic *t)
@@ -67,6 +81,7 @@ void topics_retire(struct topics *all, struct topic *t)
         MHD_destroy_response(t->response);
     t->response = NULL;
     t->text = NULL;
+    t->short_text = NULL;
     t->body_n = 0;
 }
 
@@ -142,8 +157,8 @@ static uint64_t service_basis(const struct query *q, const struct filter *f, uin
     return hs_wire_mix(digest, namesakes + origin);
 }
 
-/* Clients wait for changes that the body does not show, such as an instance's new port: Fabio on
- * health/state/any, and Spring Cloud on catalog/services. */
+/* Clients wait for changes that the body may not show, such as an instance's new port: Spring Cloud
+ * on catalog/services, and Fabio on health/state/any. */
 static uint64_t body_hash(const struct query *q, const struct hs_topo *topo,
                           const struct body *body)
 {
@@ -176,6 +191,7 @@ struct edition edition_of(const struct query *q, const struct hs_published *view
 {
     struct edition e = {.version = view->version,
                         .basis = basis_of(q, view->topo, namesakes),
+                        .own_checks = body->own_checks,
                         .hash = body->text != NULL ? body_hash(q, view->topo, body) : 0};
     e.subject_hash = q->endpoint <= CATALOG_SERVICE
                          ? service_basis(q, &(struct filter){.topo = view->topo}, namesakes)
@@ -191,10 +207,12 @@ static uint64_t namesakes_of(struct topics *all, const struct hs_topo *topo)
     return all->namesakes;
 }
 
-/* agent/checks also has checks that are in no snapshot. */
+/* Some replies also have checks that are in no snapshot. */
 bool topics_is_current(struct topics *all, const struct topic *t, const struct hs_topo *topo)
 {
+    bool has_own_checks = t->query.endpoint == HEALTH_STATE || t->query.endpoint == HEALTH_NODE;
     return t->index != 0 && t->query.endpoint != AGENT_CHECKS &&
+           (!has_own_checks || t->edition.own_checks >= all->own_checks) &&
            t->edition.basis == basis_of(&t->query, topo, namesakes_of(all, topo));
 }
 
@@ -234,22 +252,24 @@ bool topics_render(struct topics *all, struct topic *t, const struct hs_publishe
     uint64_t index = index_for(all, t, e);
     t->status = body.status;
     t->is_long = false;
-    return install(all, t, create_response(all, body, index), body.n, e, index);
-}
-
-static void release_rendering(void *rendering)
-{
-    hs_rendering_drop(rendering);
+    struct short_text *r = hs_alloc(sizeof(*r));
+    if (r == NULL) {
+        hs_free(body.text);
+        return false;
+    }
+    *r = (struct short_text){.all = all, .body = body.text, .is_json = body.is_json};
+    if (!install(all, t, respond_short(r, body.n, index), body.n, e, index))
+        return false;
+    r->n = body.n; /* counts as outdated once the topic retires it */
+    t->short_text = r;
+    return true;
 }
 
 bool topics_install_rendering(struct topics *all, struct topic *t, struct hs_rendering *x,
                               struct edition edition)
 {
-    const struct hs_rendered *text = hs_rendering_result(x);
     uint64_t index = index_for(all, t, edition);
-    struct MHD_Response *response = reply_create(text->text, text->n, release_rendering,
-                                                 hs_rendering_keep(x), "application/json", index);
-    if (!install(all, t, response, text->n, edition, index))
+    if (!install(all, t, respond_long(x, index), hs_rendering_result(x)->n, edition, index))
         return false;
     t->text = x;
     t->is_long = true;

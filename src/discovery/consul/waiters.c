@@ -98,6 +98,14 @@ void waiters_charge(struct hs_consul *s, hs_mono began, int64_t cpu_ns)
     s->resume_us = hs_render_resume_us(s->resume_us, began, hs_clock_cpu_ns() - cpu_ns, CREDIT_MS);
 }
 
+void waiters_follow_own_checks(struct hs_consul *s)
+{
+    uint64_t version = s->node.registry != NULL ? hs_registry_member_version(s->node.registry) : 0;
+    if (version != s->topics.own_checks)
+        s->reviewed = 0;
+    s->topics.own_checks = version;
+}
+
 void waiters_review(struct hs_consul *s, bool has_renderings)
 {
     if (s->waiters_n == 0)

@@ -228,8 +228,8 @@ static uint16_t weight_of(const struct zone_entry *e, const struct hs_instance *
     const struct hs_listing *l = hs_topo_listing(e->query.topo, in->node);
     if (l == NULL)
         return SRV_WEIGHT;
-    return (uint16_t)hs_fields_number(l->definitions->v[in->index].fields,
-                                      "weight-passing=", SRV_WEIGHT);
+    const char *key = in->standing == HS_STANDING_WARNING ? "weight-warning=" : "weight-passing=";
+    return (uint16_t)hs_fields_number(l->definitions->v[in->index].fields, key, SRV_WEIGHT);
 }
 
 /* HAProxy uses a truncated reply, and replaces its servers whenever that subset changes. The order

@@ -5,6 +5,7 @@ struct discovery_facts {
     struct hs_health_extension extension;
     char overflow[HS_HEALTH_TEXT_LEN]; /* queries that the kernel has dropped, or "" */
     char refusal[384];                 /* a registration that was refused, or "" */
+    char host_check[384];              /* a critical check without a service, or "" */
     struct discovery_skipped skipped;
     uint32_t starved_n;
     bool is_consul_full, has_contest;
@@ -18,8 +19,8 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
     if (own->starved_n > 0)
         hs_health_add(
             f, r, HS_HEALTH_PROBES_UNSENT, NULL,
-            "this node cannot send the probes of %u of its checks, so passing instances stay "
-            "listed unchecked",
+            "this node cannot send the probes of %u of its checks, so their instances fail after "
+            "20 s",
             own->starved_n);
     uint32_t crowded_n = hs_tag_layers_sum(&f->topo->tag_layers).crowded_meta_n;
     if (own->skipped.n == 1)
@@ -42,11 +43,29 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
                             "Find the program that holds the connections with 'ss -tnp'",
                             "consul-port has just refused a connection or a blocking query, "
                             "because it has too many");
+    if (own->host_check[0] != '\0')
+        hs_health_add(f, r, HS_HEALTH_HOST_CHECK_FAILS, NULL, "%s", own->host_check);
     if (own->has_contest)
         hs_health_add(f, r, HS_HEALTH_CONTESTED, NULL,
                       "the instance %.150s had an outage, and the newer instance %.150s may have "
                       "inherited its address and port",
                       own->contest.kept, own->contest.newer);
+}
+
+/* Names the first such check. */
+static void describe_host_check(struct hs_registry *registry, char *text, size_t size)
+{
+    char error[HS_CHECK_ERROR_SIZE];
+    struct hs_listing *l = hs_registry_member_checks(registry);
+    if (l == NULL)
+        return;
+    const uint16_t *result = l->results;
+    for (struct hs_fields rest = l->definitions->v[0].fields, f;
+         text[0] == '\0' && hs_fields_shift(&rest, "check=", &f); result++)
+        if (hs_services_is_critical(*result))
+            snprintf(text, size, "the check %.200s of this host fails: %s",
+                     hs_fields_get(f, "check=", ""), hs_services_error(*result, error));
+    hs_listing_drop(l);
 }
 
 bool discovery_gather(struct hs_status_report *h, uint32_t reader)
@@ -60,6 +79,8 @@ bool discovery_gather(struct hs_status_report *h, uint32_t reader)
     own->starved_n = checks != NULL ? hs_checks_starved(checks) : 0;
     own->has_contest =
         checks != NULL && hs_registry_find_contest(hs_checks_registry(checks), &own->contest);
+    if (checks != NULL)
+        describe_host_check(hs_checks_registry(checks), own->host_check, sizeof(own->host_check));
     if (discovery.dns != NULL)
         hs_dns_describe_overflow(discovery.dns, own->overflow, sizeof(own->overflow));
     if (discovery.consul != NULL)

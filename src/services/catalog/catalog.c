@@ -190,6 +190,8 @@ enum hs_standing catalog_standing(const struct hs_topo_node *n, uint16_t result)
         return member == HS_STANDING_READY ? HS_STANDING_DAMPED : member;
     if (!hs_catalog_is_in_service(n))
         return HS_STANDING_DOWN;
+    if (!is_drained && member == HS_STANDING_READY && hs_services_is_warning(result))
+        return HS_STANDING_WARNING;
     return is_drained ? HS_STANDING_DRAINED : HS_STANDING_FAILING;
 }
 
@@ -360,6 +362,20 @@ bool hs_catalog_is_replaced(const struct hs_topo *t, uint32_t node)
     return !hs_catalog_is_in_service(&t->nodes[node]) && has_namesake(t, node, true);
 }
 
+/* The n namesakes are sorted by address. */
+static uint64_t hash_replaced(const struct hs_topo *t, const struct hs_instance *v, uint32_t n)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const char *ip = t->nodes[v[i].node].ip;
+        bool shares_address = (i > 0 && strcmp(t->nodes[v[i - 1].node].ip, ip) == 0) ||
+                              (i + 1 < n && strcmp(t->nodes[v[i + 1].node].ip, ip) == 0);
+        if (shares_address && hs_catalog_is_replaced(t, v[i].node))
+            sum += hs_wire_mix(hs_wire_id_hash(0, t->nodes[v[i].node].id.hex), 1);
+    }
+    return sum;
+}
+
 uint64_t hs_catalog_namesakes(const struct hs_topo *t)
 {
     const struct hs_instances *all = &t->catalog->names;
@@ -373,6 +389,7 @@ uint64_t hs_catalog_namesakes(const struct hs_topo *t)
         uint32_t in_service_n = 0;
         for (; end < all->n && compare_names(name_of(t, &all->v[end]), name) == 0; end++)
             in_service_n += hs_catalog_is_in_service(&t->nodes[all->v[end].node]);
+        sum += hash_replaced(t, all->v + first, end - first);
         for (uint32_t i = first; i < end; i++) {
             const struct hs_topo_node *n = &t->nodes[all->v[i].node];
             if (in_service_n > (hs_catalog_is_in_service(n) ? 1U : 0U))

@@ -4,7 +4,14 @@
  */
 #include "catalog_edits.h"
 
+#include "hearsay/self_report.h"
+
 #include <string.h>
+
+bool hs_catalog_reports_check(const struct hs_topo_node *n)
+{
+    return hs_self_report_counts(n) && hs_self_report_has(n, "host-check-fails");
+}
 
 /* The passing checks of a member that is held down can be shown as critical. */
 static void count_result(struct hs_alerts *a, uint16_t result, bool is_held_down)
@@ -23,6 +30,8 @@ static struct hs_alerts alerts_of(const struct hs_topo *t, uint32_t node)
     struct hs_alerts a = {.critical_n = (uint16_t)(!hs_catalog_is_in_service(n) + n->is_drained)};
     struct hs_service s;
     if (l == NULL) {
+        if (hs_topo_services(n)[0] == '\0' && hs_catalog_reports_check(n))
+            a.critical_n++;
         for (const char *at = hs_topo_services(n); hs_services_next(&at, &s);)
             count_result(&a, s.result, is_held_down);
         return a;

@@ -30,10 +30,22 @@ static inline bool catalog_is_reserve(enum hs_standing standing)
     return standing == HS_STANDING_HELD_DOWN || standing == HS_STANDING_DAMPED;
 }
 
+/* Whether the state of such an instance depends on the other instances. */
+static inline bool catalog_is_fallback(enum hs_standing standing)
+{
+    return catalog_is_reserve(standing) || standing == HS_STANDING_WARNING;
+}
+
 /* Whether a selection without a filter and a zone lists the service's reserve. */
 static inline bool catalog_lists_reserve(const struct hs_catalog_service *s)
 {
     return s->needs_reserve || s->reserve_n > s->ready_n;
+}
+
+/* The same for the instances with a warning. */
+static inline bool catalog_lists_warnings(const struct hs_catalog_service *s)
+{
+    return s->ready_n == 0 && s->reserve_n == 0;
 }
 
 /* A service without instances. NULL: no memory. */

@@ -108,6 +108,7 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
 {
     uint64_t digest = s->digest;
     bool was_listed = catalog_lists_reserve(s), had_reserve = s->reserve_n > 0;
+    bool was_warned = catalog_lists_warnings(s), had_warnings = s->warning_n > 0;
     u->catalog->served_n -= hs_catalog_passing(s) > 0;
     for (const struct edit *e = edits; e < edits + n; e++) {
         uint32_t step = e->is_added ? 1 : UINT32_MAX;
@@ -118,6 +119,7 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
         u->catalog->definitions_digest += defined;
         s->ready_n += e->in.standing == HS_STANDING_READY ? step : 0;
         s->reserve_n += catalog_is_reserve((enum hs_standing)e->in.standing) ? step : 0;
+        s->warning_n += e->in.standing == HS_STANDING_WARNING ? step : 0;
         s->kept_n += e->in.standing == HS_STANDING_KEPT ? step : 0;
     }
     s->digest -= s->needs_reserve;
@@ -128,6 +130,8 @@ static void count_edits(struct update *u, struct hs_catalog_service *s, const st
         s->version = u->catalog->version = u->after->serial;
     u->catalog->flips_n +=
         had_reserve && s->reserve_n > 0 && was_listed != catalog_lists_reserve(s);
+    u->catalog->flips_n +=
+        had_warnings && s->warning_n > 0 && was_warned != catalog_lists_warnings(s);
 }
 
 static bool edit_service(struct update *u, struct hs_catalog_service *s, const struct edit *edits,

@@ -9,8 +9,8 @@ static const struct {
     const char *name, *text;
 } reasons[HS_REASONS] = {
     [HS_REASON_READY] = {"ready", "The checks pass, and the member is reachable."},
-    [HS_REASON_RESERVE] = {"reserve", "The member is unstable or a check flaps, but too few other "
-                                      "instances are ready."},
+    [HS_REASON_RESERVE] = {"reserve", "The member is unstable, or a check flaps or warns, but too "
+                                      "few other instances are ready."},
     [HS_REASON_DOTTED_NAME] = {"dotted-name", "The service's name has a dot, so only HTTP and the "
                                               "Consul API list the instance."},
     [HS_REASON_KEPT] = {"kept",
@@ -81,7 +81,7 @@ enum hs_reason hs_selection_reason(const struct hs_selection *s, const struct hs
         return HS_REASON_KEPT;
     enum hs_standing standing =
         s->query.service != NULL ? (enum hs_standing)in->standing : catalog_member_standing(n);
-    return catalog_is_reserve(standing) ? HS_REASON_RESERVE : HS_REASON_READY;
+    return catalog_is_fallback(standing) ? HS_REASON_RESERVE : HS_REASON_READY;
 }
 
 const char *hs_catalog_drain_reason(const struct hs_topo *t, uint32_t node)

@@ -1,4 +1,4 @@
-/* selection.c - chooses the instances of an answer: filter, reserve, zone. */
+/* selection.c - chooses the instances of an answer: filter, reserve, warnings, zone. */
 #include "hearsay/selection.h"
 
 #include "catalog_int.h"
@@ -74,6 +74,20 @@ static bool is_reserve_larger(const struct hs_selection *s)
     return reserve_n > ready_n;
 }
 
+/* A kept instance may be dead, so it displaces no instance with a warning. */
+static bool needs_warnings(const struct hs_selection *s)
+{
+    const struct hs_catalog_service *service = s->query.service;
+    if (service == NULL || service->warning_n == 0)
+        return false;
+    if (s->query.filter == NULL)
+        return catalog_lists_warnings(service);
+    for (const struct hs_instance *in = s->v; in < s->v + s->n; in++)
+        if (hs_selection_rank(s, in) == HS_RANK_REACHABLE)
+            return false;
+    return true;
+}
+
 /* ---- the zone ---- */
 
 /* A hash set of zones, each of which is given by one of its members. */
@@ -136,6 +150,7 @@ struct hs_selection hs_select(const struct hs_query *q)
     if (s.n == 0)
         return s;
     s.has_reserve = is_reserve_larger(&s);
+    s.has_warnings = needs_warnings(&s);
     if (q->service == NULL || q->zone_memory == NULL)
         return s;
     const char *own = zone_of(&s, 0);
@@ -157,6 +172,8 @@ enum hs_instance_state hs_selection_state(const struct hs_selection *s,
         return s->has_reserve ? HS_INSTANCE_PASSING : HS_INSTANCE_DOWN;
     case HS_STANDING_DAMPED:
         return s->has_reserve ? HS_INSTANCE_PASSING : HS_INSTANCE_FAILING;
+    case HS_STANDING_WARNING:
+        return s->has_warnings ? HS_INSTANCE_PASSING : HS_INSTANCE_FAILING;
     case HS_STANDING_FAILING:
         return HS_INSTANCE_FAILING;
     case HS_STANDING_DRAINED:
@@ -186,7 +203,8 @@ enum hs_instance_state hs_instance_state(const struct hs_catalog_service *servic
 uint32_t hs_catalog_passing(const struct hs_catalog_service *service)
 {
     return service->ready_n + service->kept_n +
-           (catalog_lists_reserve(service) ? service->reserve_n : 0);
+           (catalog_lists_reserve(service) ? service->reserve_n : 0) +
+           (catalog_lists_warnings(service) ? service->warning_n : 0);
 }
 
 enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs_topo_node *n,
@@ -195,6 +213,6 @@ enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs
     static const struct hs_catalog_service none;
     struct hs_instance in = {.standing = (uint8_t)catalog_standing(n, s->result)};
     const struct hs_catalog_service *service =
-        catalog_is_reserve((enum hs_standing)in.standing) ? hs_catalog_find(t, s->name) : NULL;
+        catalog_is_fallback((enum hs_standing)in.standing) ? hs_catalog_find(t, s->name) : NULL;
     return hs_instance_state(service != NULL ? service : &none, &in);
 }

@@ -41,11 +41,28 @@ bool hs_registry_read(struct hs_registry *r, uint64_t known, struct hs_registry_
     return has_changed;
 }
 
+static bool is_same(const struct hs_listing *a, const struct hs_listing *b)
+{
+    if (a == NULL || b == NULL)
+        return a == b;
+    return a->definitions->hash == b->definitions->hash &&
+           memcmp(a->results, b->results, a->definitions->checks_n * sizeof(a->results[0])) == 0;
+}
+
 void hs_registry_set_member_checks(struct hs_registry *r, struct hs_listing *l)
 {
     hs_lock_take(r->lock);
+    bool has_changed = !is_same(r->member, l);
     hs_listing_assign(&r->member, l);
+    atomic_fetch_add(&r->member_version, has_changed);
     hs_lock_release(r->lock);
+    if (has_changed && r->conf.progress != NULL)
+        hs_wake_force(r->conf.progress);
+}
+
+uint64_t hs_registry_member_version(const struct hs_registry *r)
+{
+    return atomic_load(&r->member_version);
 }
 
 struct hs_listing *hs_registry_member_checks(struct hs_registry *r)
@@ -69,18 +86,27 @@ bool hs_registry_is_shown(const struct hs_registry *r, uint64_t number)
     return atomic_load(&r->shown) >= number;
 }
 
-enum hs_registry_progress hs_registry_progress(struct hs_registry *r, uint64_t number)
+struct hs_registry_ticket hs_registry_ticket(struct hs_registry *r, uint64_t number)
 {
-    enum hs_registry_progress progress = HS_CHANGE_DONE;
-    if (!hs_registry_is_shown(r, number))
-        return HS_CHANGE_PENDING;
+    struct hs_registry_ticket ticket = {.number = number};
+    _Static_assert(sizeof(ticket.to_save) == sizeof(r->last_to_save), "one number for each file");
     hs_lock_take(r->lock);
-    for (enum file_kind kind = 0; kind < FILE_KINDS && progress == HS_CHANGE_DONE; kind++) {
-        const struct registry_file *f = &r->files[kind];
-        uint64_t last = r->last_to_save[kind], to_save = number < last ? number : last;
-        if (atomic_load(&f->saved) < to_save)
-            progress = atomic_load(&f->lost) >= to_save ? HS_CHANGE_UNSAVED : HS_CHANGE_PENDING;
-    }
+    for (enum file_kind kind = 0; kind < FILE_KINDS; kind++)
+        ticket.to_save[kind] = number < r->last_to_save[kind] ? number : r->last_to_save[kind];
     hs_lock_release(r->lock);
-    return progress;
+    return ticket;
+}
+
+enum hs_registry_progress hs_registry_progress(const struct hs_registry *r,
+                                               struct hs_registry_ticket ticket)
+{
+    if (!hs_registry_is_shown(r, ticket.number))
+        return HS_CHANGE_PENDING;
+    for (enum file_kind kind = 0; kind < FILE_KINDS; kind++) {
+        const struct registry_file *f = &r->files[kind];
+        if (atomic_load(&f->saved) < ticket.to_save[kind])
+            return atomic_load(&f->lost) >= ticket.to_save[kind] ? HS_CHANGE_UNSAVED
+                                                                 : HS_CHANGE_PENDING;
+    }
+    return HS_CHANGE_DONE;
 }

@@ -143,16 +143,14 @@ static bool is_evicted(const struct registration *g, const char *id)
     return false;
 }
 
-/* An update of the tags alone must not let a dead instance pass, so it keeps all checks. */
+/* As in Consul, the checks that a registration omits stay, so that no dead instance passes. */
 static void put_registration(struct hs_field_buffer *b, const struct registration *g,
                              struct hs_fields old)
 {
     sections_put_head(b, g->fields, hs_fields_get(old, "maintenance=", NULL));
     hs_fields_append(b, sections_checks_of(g->fields));
-    bool has_own = hs_fields_count(g->fields, "check=") > 0;
     for (struct hs_fields check; g->keeps_checks && hs_fields_shift(&old, "check=", &check);)
-        if ((!has_own || hs_fields_count(check, "added=") > 0) &&
-            !has_check(g->fields, hs_fields_get(check, "check=", "")))
+        if (!has_check(g->fields, hs_fields_get(check, "check=", "")))
             hs_fields_append(b, check);
 }
 
@@ -219,6 +217,17 @@ static void contest_older(struct hs_registry *r, const struct registration *g)
                kept, g->id);
 }
 
+/* The worker probes a failing check again soon, even if the registration has changed nothing. */
+static void restart_checks(struct hs_registry *r, const char *instance_id, struct hs_fields checks)
+{
+    beats_restart(r, instance_id, checks);
+    for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;) {
+        const struct hs_beat *b = hs_beats_find(&r->beats, id);
+        if (b->ttl_ms == 0 && b->failing_at != 0)
+            registry_changed(r, false, false);
+    }
+}
+
 static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
                                        bool keeps_checks)
 {
@@ -236,7 +245,7 @@ static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields f
             change = try_registration(r, &g);
         while (hs_definitions_is_full(change.why) && evict_another(r, &g));
     if (change.why == NULL)
-        beats_restart(r, g.id, fields);
+        restart_checks(r, g.id, fields);
     if (change.why == NULL && is_new)
         contest_older(r, &g);
     hs_lock_release(r->lock);
@@ -359,7 +368,7 @@ static struct hs_registry_change apply(struct hs_registry *r, const struct edit 
         change = commit(r, r->configured.n, false);
     }
     if (change.why == NULL)
-        beats_restart(r, NULL, e->check);
+        restart_checks(r, NULL, e->check);
     hs_lock_release(r->lock);
     return change;
 }

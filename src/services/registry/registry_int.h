@@ -48,6 +48,7 @@ struct registry_file {
 struct hs_registry {
     struct hs_registry_conf conf;
     _Atomic uint64_t shown; /* the last change that the snapshot has */
+    _Atomic uint64_t member_version;
     /* The worker's own. */
     struct registry_file files[FILE_KINDS];
     int64_t times_at; /* mono ms from which new times alone cause a save */

@@ -80,7 +80,8 @@ static bool may_have_reserve(struct member m)
 {
     struct hs_service s;
     for (uint32_t i = 0; instance_at(m, i, &s); i++)
-        if (m.node->is_unstable || hs_services_is_damped(s.result))
+        if (m.node->is_unstable || hs_services_is_damped(s.result) ||
+            hs_services_is_warning(s.result))
             return true;
     return false;
 }

@@ -161,7 +161,7 @@ START_TEST(a_rendering_waits_for_the_memory_of_an_overdue_text)
     ck_assert(!hs_rendering_is_overdue(first));
     struct hs_rendering *third = start(40 * (size_t)MIB);
     AWAIT(hs_renderer_is_short(renderer));
-    ck_assert_int_eq(hs_rendering_is_overdue(first), _i == 0);
+    AWAIT(hs_rendering_is_overdue(first) == (_i == 0));
     ck_assert_ptr_null(hs_rendering_result(third));
     hs_rendering_drop(first);
     ck_assert_uint_eq(turn_of(third), 3);
@@ -171,6 +171,26 @@ START_TEST(a_rendering_waits_for_the_memory_of_an_overdue_text)
     hs_rendering_drop(second);
     hs_rendering_drop(third);
     hs_rendering_drop(fourth);
+}
+END_TEST
+
+START_TEST(stalled_readers_are_overdue_before_a_rendering_gives_up)
+{
+    enum { DEFAULT_WAIT_MS = 2000, TEXTS = 3 };
+    struct hs_rendering *texts[TEXTS];
+    create(FOR_EVER_MS, 0);
+    for (size_t i = 0; i < TEXTS - 1; i++)
+        turn_of(texts[i] = start(40 * (size_t)MIB));
+    texts[TEXTS - 1] = start(40 * (size_t)MIB);
+    AWAIT(hs_renderer_is_short(renderer));
+    ck_assert(hs_renderer_is_overdue(renderer, hs_clock().mono.ms - 10000, MIB));
+    poll(NULL, 0, DEFAULT_WAIT_MS / 4);
+    ck_assert(hs_renderer_is_overdue(renderer, hs_clock().mono.ms - DEFAULT_WAIT_MS, MIB));
+    ck_assert(!hs_renderer_is_overdue(renderer, hs_clock().mono.ms - DEFAULT_WAIT_MS,
+                                      HS_RENDER_BYTES_MAX));
+    hs_renderer_stop(renderer);
+    for (size_t i = 0; i < TEXTS; i++)
+        hs_rendering_drop(texts[i]);
 }
 END_TEST
 
@@ -203,6 +223,7 @@ int main(void)
     tcase_add_test(t, a_text_may_reach_the_limit_but_not_exceed_it);
     tcase_add_test(t, unread_texts_fill_the_spare_memory_and_twice_the_largest_text);
     tcase_add_loop_test(t, a_rendering_waits_for_the_memory_of_an_overdue_text, 0, 2);
+    tcase_add_test(t, stalled_readers_are_overdue_before_a_rendering_gives_up);
     tcase_add_test(t, a_buffer_keeps_its_bytes_and_wastes_less_than_one_step);
     suite_add_tcase(s, t);
     return hs_test_main(s);

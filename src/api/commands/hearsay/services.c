@@ -208,6 +208,21 @@ static void put_definition(struct hs_resp_sink *out, const struct hs_definition 
     }
 }
 
+/* The ID of the check that has the instance's error. NULL if there is no error, or if that check is
+ * the only one and has its default ID. */
+static const char *find_culprit(const struct hs_description *about)
+{
+    const struct hs_definition *d = &about->definition;
+    const uint16_t *result = about->results;
+    if (about->service.result == HS_CHECK_PASSED ||
+        (d->checks_n == 1 && strcmp(hs_fields_get(d->fields, "check=service:", ""), d->id) == 0))
+        return NULL;
+    for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); result++)
+        if (*result == about->service.result)
+            return hs_fields_get(f, "member-check=", hs_fields_get(f, "check=", ""));
+    return NULL;
+}
+
 static void put_instance(struct hs_resp_sink *out, const struct question *q, const struct answer *a,
                          const struct hs_instance *in)
 {
@@ -219,7 +234,8 @@ static void put_instance(struct hs_resp_sink *out, const struct question *q, con
     enum hs_reason reason =
         hs_selection_reason(state == HS_INSTANCE_PASSING ? &a->near : &a->all, in);
     bool is_elsewhere = q->unless != NULL && reason == HS_REASON_OTHER_ZONE;
-    hs_resp_map(out, INSTANCE_PAIRS + (size_t)is_elsewhere);
+    const char *culprit = find_culprit(&about);
+    hs_resp_map(out, INSTANCE_PAIRS + (size_t)is_elsewhere + (culprit != NULL));
     report_text(out, "service", a->all.query.service->name);
     report_text(out, "member", n->nodename);
     report_id(out, "id", &n->id);
@@ -232,6 +248,8 @@ static void put_instance(struct hs_resp_sink *out, const struct question *q, con
     if (is_elsewhere)
         report_number(out, "other-zone", 1);
     report_text(out, "reason", hs_reason_name(reason));
+    if (culprit != NULL)
+        report_text(out, "check", culprit);
 }
 
 /* Returns the number of a service's instances that are shown, and adds them up by state. */

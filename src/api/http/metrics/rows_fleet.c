@@ -3,22 +3,17 @@
 
 #include "hearsay/dashboard_view.h"
 
-enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many without */
-
 static void put_passing(struct hs_buffer *t, const struct metrics_row *row,
                         const struct metrics_now *now)
 {
     const struct hs_topo *topo = now->cluster->topo;
-    uint32_t shown_n[2] = {0}, n;
+    uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(topo, NULL, &n);
-    for (uint32_t i = 0; topo->has_list && i < n; i++) {
-        uint32_t passing_n = hs_catalog_passing(all[i]);
-        if (shown_n[passing_n > 0]++ < SERVICES_SHOWN_MAX)
-            hs_buffer_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name, passing_n);
-    }
+    for (uint32_t i = 0; topo->has_list && i < n; i++)
+        hs_buffer_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name,
+                         hs_catalog_passing(all[i]));
     for (uint32_t i = 0; topo->has_list && i < topo->outages.n; i++)
-        if (shown_n[0]++ < SERVICES_SHOWN_MAX)
-            hs_buffer_printf(t, "%s{name=\"%s\"} 0\n", row->name, topo->outages.services[i]);
+        hs_buffer_printf(t, "%s{name=\"%s\"} 0\n", row->name, topo->outages.services[i]);
 }
 
 /* Only fleet members have these series, so an alert can tell them from other nodes. */
@@ -96,8 +91,7 @@ static const struct metrics_row rows[] = {
     FAMILY(GAUGE, "hearsay_fleet_tolerate_failed", put_tolerance, "",
            "The number of members that fleet-tolerate-failed allows to be down. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",
-           "Passing instances of each service in the cluster. At most 512 services with such "
-           "instances are listed, and 512 without."),
+           "Passing instances of each service in the cluster."),
 };
 
 const struct metrics_rows metrics_rows_fleet = ROWS(rows);

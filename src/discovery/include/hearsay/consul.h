@@ -4,9 +4,9 @@
  *
  * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop(),
  *          hs_consul_set_token(), hs_consul_value(), hs_consul_refusal() and hs_consul_load_dir().
- * Bounds:  `connections_max` connections of 10 KiB each, 4 MiB of unfinished bodies, 64 MiB of
- *          replies that nobody awaits, and 64 MiB of outdated replies to slow readers. Long
- *          lists have the limit of renderer.h.
+ * Bounds:  `connections_max` connections of up to 36 KiB each, 4 MiB of unfinished bodies, 64 MiB
+ * of replies that nobody awaits, and 64 MiB of outdated replies to slow readers. Long lists have
+ * the limit of renderer.h.
  */
 #ifndef HEARSAY_CONSUL_H
 #define HEARSAY_CONSUL_H

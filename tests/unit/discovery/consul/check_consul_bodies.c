@@ -20,6 +20,7 @@ static const struct {
     {HEALTH_SERVICE, "name=web|passing=1|tag=A|"},
     {HEALTH_SERVICE, "name=WEB|tag=a|tag=b|near=1|"},
     {HEALTH_CHECKS, "name=db|"},
+    {CATALOG_SERVICE, "name=db|"},
     {CATALOG_SERVICE, "name=db|tag=x.c|node-meta=rack:a|"},
     {CATALOG_NODES, "name=|"},
     {CATALOG_NODE, "name=A|"},
@@ -28,6 +29,9 @@ static const struct {
 
 static struct hs_prng prng;
 static struct hs_published view;
+static bool has_clones; /* members share two names and three addresses */
+
+enum { QUERIES = sizeof(queries) / sizeof(queries[0]) };
 
 #define PICK(v) (v)[hs_prng_below(&prng, sizeof(v) / sizeof((v)[0]))]
 
@@ -74,12 +78,13 @@ static void change_randomly(struct hs_topo *t, uint32_t node, bool is_new)
     struct hs_topo_node *n = &t->nodes[node];
     uint32_t what = is_new ? 0 : hs_prng_below(&prng, 9);
     if (what == 0) {
-        *n = (struct hs_topo_node){.nodename = PICK(names), .zone = one_in(2) ? "z" : ""};
+        *n = (struct hs_topo_node){.nodename = has_clones ? names[1 + one_in(4)] : PICK(names),
+                                   .zone = one_in(2) ? "z" : ""};
         for (size_t i = 0; i < HS_ID_LEN; i++)
             n->id.hex[i] = "0123456789abcdef"[hs_prng_below(&prng, 16)];
     }
     if (what <= 1) {
-        snprintf(n->ip, sizeof(n->ip), "10.0.0.%u", hs_prng_below(&prng, 250));
+        snprintf(n->ip, sizeof(n->ip), "10.0.0.%u", hs_prng_below(&prng, has_clones ? 3 : 250));
         n->tags = one_in(2) ? "rack=a\n" : "";
     }
     if (what == 0 || what == 2) {
@@ -92,7 +97,7 @@ static void change_randomly(struct hs_topo *t, uint32_t node, bool is_new)
         report_randomly(t, node, t->listings[node]->definitions);
     if (what == 6)
         n->tags = one_in(2) ? "rack=a\n" : "rack=b\n";
-    if (what == 7) {
+    if (what == 7 || (has_clones && one_in(3))) {
         n->is_doubted = one_in(2);
         n->is_unstable = n->is_doubted && one_in(2);
         n->is_kept = n->is_doubted && one_in(4);
@@ -178,12 +183,13 @@ static bool follows_instances(const struct query *q)
 
 START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
 {
-    struct query q = query_at(_i, (char[KEY_SIZE]){0});
+    struct query q = query_at(_i % QUERIES, (char[KEY_SIZE]){0});
     struct tag_memo memo = {0};
     struct body last = {0};
     struct edition before = {0};
     uint32_t changes_n = 0;
     hs_prng_seed(&prng, (uint64_t)_i + 1);
+    has_clones = _i >= QUERIES;
     view.topo = NULL;
     for (uint32_t round = 0; round < ROUNDS; round++) {
         struct hs_topo *t = view.topo = next_topology(view.topo);
@@ -196,7 +202,7 @@ START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
         if (has_changed)
             ck_assert(e.basis != before.basis && e.subject_hash != before.subject_hash &&
                       e.hash != before.hash);
-        else if (!follows_instances(&q))
+        else if (!follows_instances(&q) || strcmp(queries[_i % QUERIES].key, "name=any|") == 0)
             ck_assert_uint_eq(e.hash, before.hash);
         changes_n += has_changed;
         json_decref(parsed);
@@ -219,6 +225,7 @@ START_TEST(an_upgrade_wakes_only_the_queries_that_show_a_release)
     struct edition editions[2];
     bool shows_release = false;
     hs_prng_seed(&prng, 1);
+    has_clones = false;
     view.topo = NULL;
     for (uint32_t round = 0; round < 20; round++)
         view.topo = next_topology(view.topo);
@@ -259,9 +266,8 @@ int main(void)
     TCase *t = tcase_create("bodies");
     tcase_set_timeout(t, 60);
     tcase_add_loop_test(t, a_reply_equals_one_from_scratch_and_its_hash_changes_with_it, 0,
-                        sizeof(queries) / sizeof(queries[0]));
-    tcase_add_loop_test(t, an_upgrade_wakes_only_the_queries_that_show_a_release, 0,
-                        sizeof(queries) / sizeof(queries[0]));
+                        2 * QUERIES);
+    tcase_add_loop_test(t, an_upgrade_wakes_only_the_queries_that_show_a_release, 0, QUERIES);
     tcase_add_test(t, a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait);
     suite_add_tcase(s, t);
     return hs_test_main(s);

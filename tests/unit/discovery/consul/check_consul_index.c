@@ -1,4 +1,4 @@
-/* The index of blocking queries, and the rate limit on logged refusals. */
+/* The index of blocking queries, the cleaning of paths, and the rate limit on logged refusals. */
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "consul_int.h"
 #include "hs_test.h"
@@ -54,6 +54,40 @@ START_TEST(the_next_index_waits)
 }
 END_TEST
 
+START_TEST(a_reply_has_the_current_hash_and_no_lower_index_than_its_request)
+{
+    const uint64_t step = 1 << INDEX_HASH_BITS, current = 1000 * step + 500;
+    const uint64_t stamps[] = {0, 999, 1000, 1001, 5000, INDEX_LIMIT / step + 5};
+    const uint64_t hashes[] = {0, 499, 500, 502, step - 1};
+    for (size_t i = 0; i < sizeof(stamps) / sizeof(stamps[0]); i++) {
+        for (size_t k = 0; k < sizeof(hashes) / sizeof(hashes[0]); k++) {
+            uint64_t asked = stamps[i] * step + hashes[k], index = index_for_client(asked, current);
+            ck_assert(index >= asked && index >= current && index_is_current(index, current));
+            ck_assert(index > asked || hashes[k] == 500);
+        }
+    }
+    ck_assert_uint_eq(index_for_client(current + step + 1, current), current + step);
+    ck_assert_uint_eq(index_for_client(INDEX_LIMIT - 1, current), current);
+    ck_assert_uint_eq(index_for_client(UINT64_MAX, current), current);
+}
+END_TEST
+
+static const char *const paths[][2] = {
+    {"//v1/catalog/services", "/v1/catalog/services"},
+    {"/v1//health/./service///web", "/v1/health/service/web"},
+    {"/../x/../v1/catalog/node/.a", "/v1/catalog/node/.a"},
+    {"/v1//kv/fabio/", "/v1/kv/fabio/"},
+    {"//v1/agent/check/pass/http://a/./b", "/v1/agent/check/pass/http://a/./b"},
+    {"/v1/agent/service//app", "/v1/agent/service//app"},
+    {"/..", ""},
+};
+
+START_TEST(a_path_is_cleaned_but_not_an_id)
+{
+    ck_assert_str_eq(query_clean_path(paths[_i][0], (char[URL_BYTES_MAX + 1]){0}), paths[_i][1]);
+}
+END_TEST
+
 START_TEST(each_distinct_refusal_is_logged_once_per_period_up_to_the_limit)
 {
     struct refusals all = {0};
@@ -75,6 +109,8 @@ int main(void)
     tcase_add_test(
         t, a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting);
     tcase_add_test(t, the_next_index_waits);
+    tcase_add_test(t, a_reply_has_the_current_hash_and_no_lower_index_than_its_request);
+    tcase_add_loop_test(t, a_path_is_cleaned_but_not_an_id, 0, sizeof(paths) / sizeof(paths[0]));
     tcase_add_test(t, each_distinct_refusal_is_logged_once_per_period_up_to_the_limit);
     suite_add_tcase(s, t);
     return hs_test_main(s);

@@ -171,27 +171,27 @@ START_TEST(a_service_is_found_by_its_whole_name_in_any_case)
 }
 END_TEST
 
-/* A letter for each result: Ready, Held down, damPed, Kept, Failing, draiNed, Down. */
+/* A letter for each result: Ready, Held down, damPed, Kept, Warning, Failing, draiNed, Down. */
 static const struct {
     struct hs_topo_node node;
-    const char *standings; /* when passed, damped, refused and in maintenance */
+    const char *standings; /* when passed, damped, refused, in maintenance and warned */
 } standings[] = {
-    {{.flags = 0}, "RPFN"},
-    {{.is_drained = true}, "NNNN"},
-    {{.is_doubted = true}, "DDDD"},
-    {{.is_doubted = true, .is_kept = true}, "KFFN"},
-    {{.is_doubted = true, .is_unstable = true}, "HHDD"},
-    {{.is_doubted = true, .is_unstable = true, .is_drained = true}, "DDDD"},
-    {{.flags = HS_NODE_FAIL, .is_unstable = true}, "DDDD"},
+    {{.flags = 0}, "RPFNW"},
+    {{.is_drained = true}, "NNNNN"},
+    {{.is_doubted = true}, "DDDDD"},
+    {{.is_doubted = true, .is_kept = true}, "KFFNF"},
+    {{.is_doubted = true, .is_unstable = true}, "HHDDD"},
+    {{.is_doubted = true, .is_unstable = true, .is_drained = true}, "DDDDD"},
+    {{.flags = HS_NODE_FAIL, .is_unstable = true}, "DDDDD"},
 };
 
 START_TEST(a_standing_follows_from_the_member_and_the_result)
 {
     static const uint16_t results[] = {HS_CHECK_PASSED, HS_CHECK_FLAPS, HS_CHECK_REFUSED,
-                                       HS_CHECK_MAINTENANCE};
-    char got[5] = "";
-    for (size_t k = 0; k < 4; k++)
-        got[k] = "RHPKFND"[catalog_standing(&standings[_i].node, results[k])];
+                                       HS_CHECK_MAINTENANCE, HS_CHECK_WARNED};
+    char got[6] = "";
+    for (size_t k = 0; k < 5; k++)
+        got[k] = "RHPKWFND"[catalog_standing(&standings[_i].node, results[k])];
     ck_assert_str_eq(got, standings[_i].standings);
 }
 END_TEST
@@ -318,9 +318,12 @@ START_TEST(a_namesake_is_in_service_and_replaces_a_member_at_its_own_address)
     ck_assert_int_eq(hs_catalog_has_namesake(t, 2), twins[_i].is_namesake);
     ck_assert(!hs_catalog_has_namesake(t, 1));
     ck_assert_int_eq(hs_catalog_is_replaced(t, 0), twins[_i].is_replaced);
+    uint64_t own = hs_wire_id_hash(0, t->nodes[0].id.hex);
+    uint64_t other = hs_wire_id_hash(0, t->nodes[2].id.hex);
     ck_assert_uint_eq(hs_catalog_namesakes(t),
-                      twins[_i].has_namesake * hs_wire_id_hash(0, t->nodes[0].id.hex) +
-                          twins[_i].is_namesake * hs_wire_id_hash(0, t->nodes[2].id.hex));
+                      twins[_i].has_namesake * own + twins[_i].is_namesake * other +
+                          twins[_i].is_replaced * hs_wire_mix(own, 1) +
+                          hs_catalog_is_replaced(t, 2) * hs_wire_mix(other, 1));
     hs_topo_destroy(t);
 }
 END_TEST

@@ -60,7 +60,7 @@ static inline void ck_equals_a_new_catalog(const struct hs_topo *t)
         const struct hs_catalog_service *a = fresh->services[i], *b = t->catalog->services[i];
         ck_assert(b == hs_catalog_find(t, a->name) && a->digest == b->digest &&
                   a->ready_n == b->ready_n && a->kept_n == b->kept_n &&
-                  a->reserve_n == b->reserve_n);
+                  a->reserve_n == b->reserve_n && a->warning_n == b->warning_n);
         ck_same_list(&a->instances, &b->instances);
     }
     hs_catalog_destroy(fresh);

@@ -41,7 +41,8 @@ START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
     uint64_t number = r->changes_n;
     ck_assert_uint_eq(hs_registry_add(r, "a", fields("check=added" TTL)).number, number);
     ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=next" TTL)));
-    ck_assert_str_eq(composed("check="), "next added");
+    ck_assert_str_eq(composed("check="), "next own added");
+    ACCEPTS(hs_registry_remove(r, "own"));
     ck_assert_str_eq(composed("result="), "001 000");
     ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|tag=new")));
     ck_assert_str_eq(composed("check="), "next added");
@@ -227,6 +228,22 @@ START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
 }
 END_TEST
 
+START_TEST(a_later_write_changes_the_result_of_no_earlier_write)
+{
+    struct hs_registry_change first = hs_registry_register(r, fields("service=a|id=a|port=1"));
+    struct hs_registry_ticket ticket = hs_registry_ticket(r, first.number);
+    struct hs_registry_change second =
+        hs_registry_register(r, fields("service=b|id=b|port=2|check=c" TTL));
+    hs_registry_set_shown(r, second.number);
+    ck_assert_int_eq(hs_registry_progress(r, ticket), HS_CHANGE_PENDING);
+    r->files[FILE_SERVICES].saved = first.number;
+    r->files[FILE_SERVICES].lost = r->files[FILE_REPORTS].lost = second.number;
+    ck_assert_int_eq(hs_registry_progress(r, ticket), HS_CHANGE_DONE);
+    ck_assert_int_eq(hs_registry_progress(r, hs_registry_ticket(r, second.number)),
+                     HS_CHANGE_UNSAVED);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("registry");
@@ -241,6 +258,7 @@ int main(void)
                    the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit);
     tcase_add_test(t, a_check_of_the_member_applies_to_every_instance_up_to_the_limit);
     tcase_add_test(t, a_full_member_gives_up_only_critical_instances_of_the_same_service);
+    tcase_add_test(t, a_later_write_changes_the_result_of_no_earlier_write);
     tcase_add_test(t, a_ttl_of_a_year_expires_on_time);
     tcase_add_loop_test(t, a_file_loads_however_it_was_saved_or_its_fault_is_named, 0,
                         sizeof(files) / sizeof(files[0]));
