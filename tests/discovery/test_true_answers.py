@@ -133,6 +133,14 @@ class TrueAnswers(ConsulCase):
         self.becomes(lambda: [(check["Node"], check["CheckID"]) for check in
                               other.api.get("health/state/critical")], [("m1", "_node_checks")])
 
+    def test_an_instance_without_a_check_changes_the_body_of_all_checks(self):
+        api = self.started().api
+        bodies = {str(api.get("health/state/any"))}
+        for port in 1, 2:
+            api.register(Name="web", Port=port)
+            bodies.add(str(api.get("health/state/any")))
+        self.assertEqual(len(bodies), 3)
+
     def test_an_index_of_another_process_is_a_floor_only_for_its_client(self):
         api = self.started().api
         own = api.indexed("health/service/web")[0]
