@@ -53,6 +53,9 @@ enum hs_item_type {
     HS_ITEM_DEFINITIONS_WANTED, /* id, number: the hash in that member's summary (services.h) */
     HS_ITEM_DEFINITIONS,        /* the same, and data: the definitions with that hash */
     HS_ITEM_TOMBSTONE, /* id, number: last version, small: the sender has unassigned slots */
+    /* The sender's place in the tree of changes. id: the root, number: 1 + the distance to the
+     * root, or 0 for no place, small: the receiver is the sender's parent. */
+    HS_ITEM_PLACE,
 };
 
 /* One item of a mesh frame. The pointers are borrowed. */

@@ -62,6 +62,8 @@ static void put_fields(const struct hs_item *item)
         printf(" ttl=%" PRIu64, item->number);
     } else if (item->type == HS_ITEM_TOMBSTONE) {
         printf(" version=%" PRIu64 " lacks_slots=%u", item->number, item->small);
+    } else if (item->type == HS_ITEM_PLACE) {
+        printf(" depth=%" PRIu64 " is_child=%u", item->number, item->small);
     } else if (item->type == HS_ITEM_TALLY) {
         printf(" round=%" PRIu64 " age_ms=%u reports=%u", item->number, item->age_ms,
                reports_in(item));
@@ -73,9 +75,9 @@ static void put_fields(const struct hs_item *item)
 void decode_mesh_items(const struct hs_view *v)
 {
     static const char *const names[] = {
-        [HS_ITEM_MEMBER] = "member",      [HS_ITEM_STATUS] = "status", [HS_ITEM_FORGET] = "forget",
-        [HS_ITEM_SUMMARY] = "summary",    [HS_ITEM_TALLY] = "tally",   [HS_ITEM_VOTES] = "votes",
-        [HS_ITEM_TOMBSTONE] = "tombstone"};
+        [HS_ITEM_MEMBER] = "member",       [HS_ITEM_STATUS] = "status", [HS_ITEM_FORGET] = "forget",
+        [HS_ITEM_SUMMARY] = "summary",     [HS_ITEM_TALLY] = "tally",   [HS_ITEM_VOTES] = "votes",
+        [HS_ITEM_TOMBSTONE] = "tombstone", [HS_ITEM_PLACE] = "place"};
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 

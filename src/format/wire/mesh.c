@@ -37,6 +37,7 @@ static uint32_t fixed_len(uint16_t type)
     case HS_ITEM_FORGET:
         return I_NUMBER + 4;
     case HS_ITEM_TOMBSTONE:
+    case HS_ITEM_PLACE:
         return I_SMALL + 1;
     case HS_ITEM_TALLY:
     case HS_ITEM_VOTES:
@@ -64,7 +65,7 @@ static bool is_about_definitions(uint16_t type)
 static bool has_id(uint16_t type)
 {
     return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || is_tally(type) ||
-           is_about_definitions(type) || type == HS_ITEM_TOMBSTONE;
+           is_about_definitions(type) || type == HS_ITEM_TOMBSTONE || type == HS_ITEM_PLACE;
 }
 
 static bool member_valid(const uint8_t *p, uint32_t len)

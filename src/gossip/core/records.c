@@ -86,7 +86,10 @@ static void note_fleet_record(struct hs_core *c, uint16_t ix, uint64_t version,
     core_node_changed(c, ix);
     if (!is_record_version(e->version))
         return;
-    core_hurry_all(c);
+    if (core_change_uses_tree(c, ix, HS_MESH_ALIVE))
+        core_fleet_tree_carried(c);
+    else
+        core_hurry_all(c);
     /* A record's version is twice the Unix time at which its member wrote the record. */
     hs_histogram_add(&c->histograms[HS_CORE_CHANGE_AGE_MS],
                      (uint64_t)later(c->now.wall.ms - (int64_t)(version / 2), 0));
@@ -134,8 +137,8 @@ static void take_fleet_record(struct hs_core *c, struct source from, uint16_t ix
 {
     bool is_stale = has_stale_verdict(c, ix);
 
-    note_fleet_record(c, ix, item->number, fields);
     c->mesh.entries[ix].has_texts = true;
+    note_fleet_record(c, ix, item->number, fields);
     mark_alive(c, from, ix, item);
     core_set_standing(c, ix, STANDING_HEARD);
     core_record_apply(c, ix, is_stale);

@@ -155,6 +155,8 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
         core_mesh_read_votes(c, from.neighbour, item, from.members);
     else if (item->type == HS_ITEM_SUMMARY)
         read_summary(c, from, item->data);
+    else if (item->type == HS_ITEM_PLACE)
+        core_fleet_read_place(c, from.neighbour, item);
 }
 
 void core_recv_saved_record(struct hs_core *c, struct hs_item *item)
@@ -163,15 +165,22 @@ void core_recv_saved_record(struct hs_core *c, struct hs_item *item)
 }
 
 /* Queues a summary if hashes differ (rule 17), once per heartbeat: updates may be in flight. */
-static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
+static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash, bool is_reply)
 {
     struct mesh *m = &c->mesh;
     uint64_t diff = hash - m->hash;
     int64_t beat_ms = core_mesh_beat_ms(c);
     int64_t flight_ms = beat_ms + core_fleet_contended_pause_ms(c);
-    bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < flight_ms;
+    bool is_changing = c->now.mono.ms - m->changed_at < flight_ms;
+    bool is_futile = diff == m->summary_diff || is_changing;
 
-    if (n == NULL || !(n->is_suppressed ? core_suspects_lost_change(c, diff) : diff != 0) ||
+    if (n == NULL)
+        return;
+    /* While changes flow through the tree, only a reply's hash covers the updates of both ends. */
+    bool is_in_tree = is_changing && n->route != ROUTE_FLOOD;
+
+    if ((is_in_tree && !is_reply) ||
+        !(n->is_suppressed || is_in_tree ? core_suspects_lost_change(c, diff) : diff != 0) ||
         c->now.mono.ms < m->summary_at + (is_futile ? FUTILE_SUMMARY_BEATS * flight_ms : 0))
         return;
     m->summary_at = c->now.mono.ms + beat_ms;
@@ -197,14 +206,23 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
     /* After a partition, the member may have no other link on which to hear its verdict. */
     if ((flags & HS_MESH_NEIGHBOUR) != 0 || c->mesh.entries[ix].is_fail_due)
         core_mesh_accept(c, l);
+}
+
+/* Follows the frame's items, so that the reply repeats none of them, and the hashes include them.
+ */
+static void answer_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame)
+{
+    uint64_t flags = hs_get64(frame + HS_OFF_MESH_FLAGS);
+
     if ((flags & HS_MESH_WANTS_REPLY) != 0)
-        core_mesh_send(c, l, HS_MESH_REPLY, HS_MESH_HDR_LEN);
+        core_mesh_send_heartbeat(c, l, HS_MESH_REPLY);
     if ((flags & HS_MESH_REPLY) != 0 && core_fleet_covers(c, ix))
         core_fleet_answered(c, ix);
-    else if ((flags & HS_MESH_REPLY) != 0 && link->outbound)
+    else if ((flags & HS_MESH_REPLY) != 0 && c->links[l.ix].outbound)
         core_answered(c, ix);
     if ((flags & (HS_MESH_WANTS_REPLY | HS_MESH_REPLY)) != 0)
-        compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH));
+        compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH),
+                     (flags & HS_MESH_REPLY) != 0);
 }
 
 /* Whether the item at `off` is a status of the member, and worse than alive. */
@@ -232,6 +250,7 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
         item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->recv.waited_ms, UINT32_MAX);
         read_item(c, from, &item);
     }
+    answer_heartbeat(c, l, sender, v->frame);
     if (core_neighbour_of(c, sender) != NULL) {
         core_tally_compare_members(c, core_neighbour_of(c, sender), members);
         core_mesh_note_clock(c, core_neighbour_of(c, sender), v->frame);

@@ -68,12 +68,18 @@ static void note_record(struct hs_sim *s, uint32_t host, const struct hs_item *i
 void spread_frame(struct hs_sim *s, uint32_t host, const struct hs_view *frame)
 {
     uint32_t off = HS_MESH_HDR_LEN;
+    bool has_record = false;
 
     if (s->spread.news == NULL || frame->type != HS_MSG_MESH)
         return;
-    for (struct hs_item item; hs_wire_item_next(frame, &off, &item);)
-        if (item.type == HS_ITEM_MEMBER)
-            note_record(s, host, &item);
+    for (struct hs_item item; hs_wire_item_next(frame, &off, &item);) {
+        if (item.type != HS_ITEM_MEMBER)
+            continue;
+        note_record(s, host, &item);
+        has_record = true;
+    }
+    uint64_t flags = hs_get64(frame->frame + HS_OFF_MESH_FLAGS);
+    s->spread.frames_n += has_record && (flags & (HS_MESH_WANTS_REPLY | HS_MESH_REPLY)) == 0;
 }
 
 struct hs_sim_spread spread_of(const struct hs_sim *s, bool of_joins)

@@ -18,6 +18,7 @@ struct spread {
     uint32_t n;
     bool *knows; /* [news][host] */
     int64_t started_at;
+    uint64_t frames_n; /* with records, except heartbeats and their replies */
 };
 
 void spread_start(struct hs_sim *s);

@@ -98,6 +98,12 @@ bool steadiness_holds(const struct hs_sim *s, const struct words *w, bool *known
                  (long long)spread.p99_ms);
         return spread.records_n > 0 && spread.p99_ms < limit;
     }
+    if (is(w->w[0], "frames")) {
+        uint64_t copies_n = (uint64_t)s->spread.n * s->n;
+        snprintf(why, n, "%u records took %llu frames", s->spread.n,
+                 (unsigned long long)s->spread.frames_n);
+        return 100 * s->spread.frames_n < (uint64_t)limit * copies_n;
+    }
     if (m->hosts == NULL)
         return hs_refuse(why, n, "no `blame` statement has started the measurement");
     if (is(w->w[0], "changes")) {

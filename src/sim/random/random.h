@@ -43,6 +43,7 @@ void random_operators_scenario(struct writer *w, uint64_t seed);
 void random_broadcast_scenario(struct writer *w, uint64_t seed);
 void random_shortage_scenario(struct writer *w, uint64_t seed);
 void random_streams_scenario(struct writer *w, uint64_t seed);
+void random_tree_scenario(struct writer *w, uint64_t seed);
 void random_asks_scenario(struct writer *w, uint64_t seed);
 void random_publishers_scenario(struct writer *w, uint64_t seed);
 void random_restarts_scenario(struct writer *w, uint64_t seed);

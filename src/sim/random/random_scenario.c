@@ -32,7 +32,7 @@ enum {
 };
 
 static const uint64_t CHURN_FROM = 30000000000000000, ANSWERS_FROM = 35800000000000000;
-static const uint64_t BOOTS_FROM = 35980000000000000;
+static const uint64_t BOOTS_FROM = 35980000000000000, TREE_FROM = 35880000000000000;
 static const uint64_t OPERATORS_FROM = 36000000000000000, MAINTENANCE_FROM = 36020000000000000;
 static const uint64_t UPGRADES_FROM = 35900000000000000, SHORTAGE_FROM = 35950000000000000;
 static const uint64_t GRAY_FROM = 35000000000000000, HOSTS_FROM = 35500000000000000;
@@ -321,6 +321,7 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
                     {BOOTS_FROM, random_boots_scenario},
                     {SHORTAGE_FROM, random_shortage_scenario},
                     {UPGRADES_FROM, random_upgrades_scenario},
+                    {TREE_FROM, random_tree_scenario},
                     {ANSWERS_FROM, random_answers_scenario},
                     {HOSTS_FROM, random_hosts_scenario},
                     {GRAY_FROM, random_gray_scenario},

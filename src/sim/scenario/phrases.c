@@ -111,6 +111,7 @@ static const char *const forms[] = {
     "expect listed below NUMBER",
     "expect spread below NUMBER",
     "expect joins below NUMBER",
+    "expect frames below NUMBER",
     "expect connections below NUMBER",
     "expect hops below NUMBER",
     "expect detour below NUMBER",

@@ -100,6 +100,18 @@ static bool in_availability_zone(const struct hs_sim *s, int64_t zone, uint8_t *
     return zone >= 0 && zone < s->opts.zones_n;
 }
 
+/* The running member with the lowest ID in each availability zone. */
+static bool roots(const struct hs_sim *s, uint8_t *set)
+{
+    for (uint32_t i = 0; set != NULL && i < s->n; i++) {
+        set[i] = s->nodes[i].running;
+        for (uint32_t k = 0; set[i] && k < s->n; k++)
+            set[i] = !s->nodes[k].running || zone_of_host(s, k) != zone_of_host(s, i) ||
+                     memcmp(&s->nodes[k].id, &s->nodes[i].id, HS_ID_LEN) >= 0;
+    }
+    return true;
+}
+
 /* Reads all of w[0..n) as a set of nodes; without a set, only whether it is one. */
 bool sets_read(struct hs_sim *s, const char *const *w, uint32_t n, uint8_t *set)
 {
@@ -110,6 +122,8 @@ bool sets_read(struct hs_sim *s, const char *const *w, uint32_t n, uint8_t *set)
         memset(set, n == 1 && is(w[0], "all"), s->n);
     if (n == 1 && is(w[0], "all"))
         return true;
+    if (n == 1 && is(w[0], "roots"))
+        return roots(s, set);
     if (n == 2 && (is(w[0], "host") || is(w[0], "zone")) && words_number(w[1], &number))
         return relatives(s, w[0], number, set);
     if (n == 2 && is(w[0], "az") && words_number(w[1], &number))

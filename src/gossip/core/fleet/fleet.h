@@ -253,6 +253,8 @@ struct fleet {
     int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
     int64_t announced_at;        /* start of the LEAVING state */
     int64_t joined_at, sweep_at;
+    int64_t carried_at;                /* when the last routine record came (change_tree.c) */
+    int64_t poll_at;                   /* when their flow counts as stopped, or 0 */
     int64_t stalled_at, backlog_until; /* start of the last stall; end of its input backlog */
 };
 

@@ -347,6 +347,12 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused);
 void fleet_review_watches(struct hs_core *c, bool has_successors);
 void fleet_send_heartbeats(struct hs_core *c, bool tests_all);
 
+/* change_tree.c */
+void fleet_review_change_tree(struct hs_core *c);
+void core_fleet_tree_carried(struct hs_core *c);
+void fleet_poll_spare_link(struct hs_core *c);
+void core_fleet_read_place(struct hs_core *c, struct neighbour *n, const struct hs_item *item);
+
 /* detector/zone_link.c */
 void fleet_zone_link_suppress(struct hs_core *c, struct neighbour *n);
 void fleet_zone_link_beat(struct hs_core *c);

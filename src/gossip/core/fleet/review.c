@@ -45,6 +45,7 @@ static void review(struct hs_core *c)
     fleet_review_zone_losses(c);
     fleet_relay_reports(c);
     fleet_review_watches(c, fleet_review_successors(c));
+    fleet_review_change_tree(c);
     fleet_review_search(c);
     fleet_review_list(c);
     fleet_review_cut_off(c);
@@ -66,6 +67,8 @@ void core_fleet_tick(struct hs_core *c)
         beat(c);
     if (is_beat || now >= review_at(c))
         review(c);
+    if (c->fleet.poll_at != 0 && now >= c->fleet.poll_at)
+        fleet_poll_spare_link(c);
     core_budget_tick(c);
     if (now >= fleet_record_at(c))
         fleet_write_record(c);
@@ -78,6 +81,7 @@ int64_t core_fleet_tick_at(const struct hs_core *c)
     int64_t at = sooner(sooner(c->mesh.beat_at, review_at(c)), fleet_record_at(c));
 
     at = sooner(at, core_budget_tick_at(c));
+    at = sooner(at, c->fleet.poll_at != 0 ? c->fleet.poll_at : NEVER);
     at = sooner(at, fleet_awaits_release(c) ? c->fleet.released_at : NEVER);
     return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
 }

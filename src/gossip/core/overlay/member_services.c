@@ -33,7 +33,7 @@ bool core_services_store(struct hs_core *c, uint16_t ix, const char *text, bool 
 
     if (old->is_drained == is_drained && strcmp(old->text, text) == 0)
         return false;
-    if (c->mesh.is_sparse && has_passing(old->text))
+    if (c->mesh.is_sparse && !core_has_change_tree(c) && has_passing(old->text))
         core_hurry_all(c); /* consumers may be sending traffic to an instance that is gone */
     while (size < HS_SERVICES_SIZE && text[size - 1] != '\0')
         size++;

@@ -82,6 +82,23 @@ struct tally {
     uint8_t kind;
 };
 
+/* How soon a neighbour gets routine records (fleet/change_tree.c), from the most to the least
+ * robust route. */
+enum route {
+    ROUTE_FLOOD,  /* with the next flush of all links */
+    ROUTE_BRANCH, /* at once, or when the link's own pause has ended */
+    ROUTE_SPARE,  /* with a frame that is sent anyway */
+};
+
+enum { PLACE_NONE, PLACE_ROOT };
+
+/* A member's place in the tree of changes, as it tells one neighbour. */
+struct tree_place {
+    struct hs_node_id root;
+    uint8_t depth; /* PLACE_NONE, or PLACE_ROOT plus the distance to the root */
+    bool is_child; /* of that neighbour */
+};
+
 struct neighbour {
     struct hs_link link;
     int64_t differs_at; /* mono ms the neighbour's member list began to differ, or 0 */
@@ -94,6 +111,12 @@ struct neighbour {
         int32_t ahead_s;   /* of this node's clock, in the neighbour's last frame */
         int64_t since, at; /* mono ms of the first and the last frame with about that difference */
     } clock;
+    int64_t branch_at;             /* mono ms at which the pause of this branch ends */
+    struct tree_place heard, told; /* from and to the neighbour, on this link */
+    uint8_t route;                 /* enum route of the next routine record */
+    uint8_t pending_route;         /* the first route among those of the pending updates */
+    bool knows_places;             /* the neighbour has told a place */
+    bool has_told, owes_place;
     uint16_t node; /* SELF for an unused element */
     bool owes_summary, owes_bans;
     bool owes_end;      /* mark the frame that carries the last pending update */
@@ -135,6 +158,7 @@ struct mesh {
     bool is_review_due;
     bool is_own_due;     /* this node's record may have changed */
     bool must_refute;    /* publish a new record even if nothing has changed */
+    bool is_own_routine; /* the record that is being published may use the tree of changes */
     bool has_ring_gap;   /* an adjacent member has had no link for a while (zone_link.c) */
     bool may_zone_split; /* two members of this node's zone are suspected */
     bool is_cut_off;     /* this node is in a minority (rule 24) */
@@ -161,7 +185,7 @@ struct mesh {
     uint64_t summary_diff;       /* neighbour's hash minus `hash` when a summary was last sent */
     uint64_t far_diff;           /* the same for the last heartbeat of a suppressed neighbour */
     int64_t far_diff_at;         /* mono ms since when that difference is unchanged */
-    int64_t alarm_until;    /* mono ms until which a new suspicion suggests that gates are lost */
+    int64_t alarm_until;    /* mono ms until which a new suspicion puts gates and tree in doubt */
     uint64_t gate_arc;      /* the origins for which this node is a gate; 0 if unknown */
     uint64_t heard_version; /* highest version of this node's entry seen from others */
     uint64_t confirmed_version; /* of this node's record, which another member is known to have */
@@ -170,6 +194,9 @@ struct mesh {
     uint64_t vote_floor;        /* no votes up to this epoch (rule 26) */
     int64_t changed_at;         /* mono ms of the last change of an entry */
     struct flush_timer urgent, routine;
+    int64_t branch_at;       /* mono ms of the next flush of a branch, or 0 */
+    struct tree_place place; /* this node's own */
+    uint16_t parent;         /* in the tree of changes; SELF for none */
     struct ring rings[RINGS];
     struct entry *entries; /* indexed by node */
     struct neighbour *neighbours;

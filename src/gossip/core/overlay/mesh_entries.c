@@ -70,6 +70,17 @@ static int64_t down_at(const struct hs_core *c, enum hs_mesh_status status)
     return status == HS_MESH_FAIL ? 0 : later(c->now.mono.ms - silent_ms, 1);
 }
 
+/* Whether the change is a further record of a process that is alive. */
+bool core_change_uses_tree(const struct hs_core *c, uint16_t ix, enum hs_mesh_status status)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    if (ix == SELF)
+        return c->mesh.is_own_routine;
+    return core_has_change_tree(c) && e->has_texts && e->version != 0 && status == HS_MESH_ALIVE &&
+           e->status == HS_MESH_ALIVE && core_record_fields(c, ix).life.process == e->process;
+}
+
 /* Every change of a version or a status goes through here, and is queued for the neighbours. */
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status)
 {
@@ -78,10 +89,8 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
     uint32_t what = version > e->version ? OWES_RECORD : OWES_STATUS;
 
     HS_ASSERT(version > e->version || (version == e->version && status > e->status));
-    if (core_change_uses_gates(c, ix, status))
-        core_owe_unsuppressed(c, ix, what);
-    else
-        core_owe_all(c, ix, what);
+    core_owe_change(c, ix, what, core_change_uses_gates(c, ix, status),
+                    core_change_uses_tree(c, ix, status));
     if (status == HS_MESH_SUSPECT)
         c->mesh.alarm_until = c->now.mono.ms + core_mesh_beat_ms(c);
     if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)

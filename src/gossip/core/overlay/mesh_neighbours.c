@@ -5,7 +5,7 @@
  */
 #include "overlay/overlay.h"
 
-enum { BUSY_PAUSE_MS = 500 };
+enum { BUSY_PAUSE_MS = 500, EARLY_PART = 4 };
 
 uint32_t core_owed_stride(const struct hs_core_opts *opts)
 {
@@ -25,17 +25,67 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix)
     return place == 0 ? NULL : &c->mesh.neighbours[place - 1];
 }
 
-/* Queues an update for a neighbour, which may be NULL. A record includes its status. */
-void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
+/* A batch that comes a little early is not held up, or each hop would add a timer and a delay. */
+int64_t core_branch_due_at(const struct hs_core *c, const struct neighbour *n)
 {
-    if (n == NULL)
-        return;
+    return later(n->branch_at - core_mesh_batch_ms(c) / EARLY_PART, 1);
+}
+
+void core_schedule_branch(struct hs_core *c, const struct neighbour *n)
+{
+    int64_t at = core_branch_due_at(c, n);
+
+    c->mesh.branch_at = c->mesh.branch_at != 0 ? sooner(c->mesh.branch_at, at) : at;
+}
+
+static void schedule(struct hs_core *c, struct neighbour *n, enum route route)
+{
+    if (n->owed_n == 0 || route < n->pending_route)
+        n->pending_route = (uint8_t)route;
+    if (route == ROUTE_FLOOD)
+        c->mesh.routine.is_due = true;
+    else if (route == ROUTE_BRANCH)
+        core_schedule_branch(c, n);
+}
+
+static void owe_by(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what,
+                   enum route route)
+{
     uint8_t *byte = core_owed_of(c, n) + ix / OWED_PER_BYTE;
     uint32_t shift = 4U * (ix % OWED_PER_BYTE);
 
+    schedule(c, n, route);
     n->owed_n += (*byte >> shift & OWES_ANY) == 0;
     *byte = (uint8_t)(*byte | what << shift);
-    c->mesh.routine.is_due = true;
+}
+
+/* Queues an update for a neighbour, which may be NULL. A record includes its status. */
+void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
+{
+    if (n != NULL)
+        owe_by(c, n, ix, what, ROUTE_FLOOD);
+}
+
+/* A link that is no longer spare delivers what it has held back. */
+void core_set_route(struct hs_core *c, struct neighbour *n, enum route route)
+{
+    n->route = (uint8_t)route;
+    if (n->owed_n > 0 && route < n->pending_route)
+        schedule(c, n, route);
+}
+
+struct tree_place core_place_for(const struct hs_core *c, const struct neighbour *n)
+{
+    struct tree_place place = c->mesh.place;
+
+    place.is_child = n->node == c->mesh.parent;
+    return place;
+}
+
+void core_owe_place(struct hs_core *c, struct neighbour *n)
+{
+    n->owes_place = true;
+    core_schedule_branch(c, n);
 }
 
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
@@ -56,12 +106,21 @@ void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what)
             core_owe(c, &c->mesh.neighbours[i], ix, what);
 }
 
-void core_owe_unsuppressed(struct hs_core *c, uint16_t ix, uint32_t what)
+/* Queues a changed entry for the neighbours that need it from this node. */
+void core_owe_change(struct hs_core *c, uint16_t ix, uint32_t what, bool uses_gates, bool uses_tree)
 {
+    const struct entry *e = &c->mesh.entries[ix];
+
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         struct neighbour *n = &c->mesh.neighbours[i];
-        if (n->node != SELF && !core_is_suppressed(c, n, c->mesh.entries[ix].key))
-            core_owe(c, n, ix, what);
+        enum route route = uses_tree ? (enum route)n->route : ROUTE_FLOOD;
+
+        if (n->node == SELF || (uses_gates && core_is_suppressed(c, n, e->key)) ||
+            (uses_tree && ix != SELF && n->node == e->sender))
+            continue;
+        owe_by(c, n, ix, what, route);
+        if (uses_tree && route == ROUTE_FLOOD)
+            core_hurry(c, n);
     }
 }
 
@@ -76,6 +135,29 @@ void core_hurry_all(struct hs_core *c)
 {
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
         core_hurry(c, &c->mesh.neighbours[i]);
+}
+
+/* The spare link that is the least likely to depend on this node's parent, or NULL. */
+struct neighbour *core_best_spare(const struct hs_core *c)
+{
+    struct neighbour *best = NULL;
+
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+        struct neighbour *n = &c->mesh.neighbours[i];
+        if (n->node != SELF && n->route == ROUTE_SPARE && c->hot[n->node].ping_sent == 0 &&
+            (best == NULL || n->heard.depth < best->heard.depth))
+            best = n;
+    }
+    return best;
+}
+
+/* A record's origin also uses one spare link, so that the record does not depend on its parent. */
+void core_hurry_tree(struct hs_core *c)
+{
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
+        if (c->mesh.neighbours[i].route != ROUTE_SPARE)
+            core_hurry(c, &c->mesh.neighbours[i]);
+    core_hurry(c, core_best_spare(c));
 }
 
 static struct neighbour *take_place(struct hs_core *c, uint16_t ix)
@@ -113,6 +195,9 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
     const struct mesh *m = &c->mesh;
 
     n->link = l;
+    n->heard = n->told = (struct tree_place){0};
+    n->has_told = n->knows_places = false;
+    n->route = ROUTE_FLOOD;
     n->members = 0; /* forces all tallies to be sent after the neighbour's next frame */
     /* During a flood of updates, skip the summary: most differences are already in flight. */
     bool is_busy = m->routine.pause_ms >= BUSY_PAUSE_MS &&

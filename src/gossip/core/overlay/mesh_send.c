@@ -128,10 +128,33 @@ uint32_t core_mesh_put_summary(struct hs_core *c, uint8_t *dst)
     return hs_wire_put_item(dst, &(struct hs_item){.type = HS_ITEM_SUMMARY, .data = buckets});
 }
 
+/* A fleet member tells its place on a new link, and later with the next frame after a change. */
+static uint32_t put_place(struct hs_core *c, struct neighbour *n, uint8_t *dst)
+{
+    struct tree_place place = core_place_for(c, n);
+    bool is_known =
+        place.depth == n->told.depth && place.is_child == n->told.is_child &&
+        (place.depth == PLACE_NONE || memcmp(place.root.hex, n->told.root.hex, HS_ID_LEN) == 0);
+
+    n->owes_place = false;
+    if (c->conf.reap_after_ms == 0 || (n->has_told && (is_known || !n->knows_places)))
+        return 0;
+    n->told = place;
+    n->has_told = true;
+    return hs_wire_put_item(
+        dst,
+        &(struct hs_item){
+            .type = HS_ITEM_PLACE,
+            .id = (const uint8_t *)(place.depth != PLACE_NONE ? place.root : c->hot[SELF].id).hex,
+            .number = place.depth,
+            .small = place.is_child});
+}
+
 static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame)
 {
     uint32_t len = HS_MESH_HDR_LEN;
 
+    len += put_place(c, n, frame + len);
     len += core_mesh_put_bans(c, n, frame + len);
     len += n->owes_summary ? core_mesh_put_summary(c, frame + len) : 0;
     n->owes_summary = false;
@@ -157,23 +180,77 @@ static bool flush_to(struct hs_core *c, struct neighbour *n)
     return true;
 }
 
+/* A heartbeat or its reply takes along what a spare link has held back. */
+void core_mesh_send_heartbeat(struct hs_core *c, struct hs_link l, uint32_t flags)
+{
+    struct neighbour *n = core_neighbour_of(c, c->links[l.ix].node);
+    uint8_t *frame = core_mesh_frame(c);
+    uint32_t len = HS_MESH_HDR_LEN;
+
+    if (n != NULL && n->link.ix == l.ix && n->knows_places && frame != NULL) {
+        len += put_place(c, n, frame + len);
+        if (n->pending_route == ROUTE_SPARE) {
+            len += put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
+            n->pending_route = ROUTE_BRANCH; /* for any rest that did not fit */
+            if (n->owed_n > 0)
+                core_schedule_branch(c, n);
+        }
+    }
+    core_mesh_send(c, l, flags, len);
+}
+
+static bool awaits(const struct neighbour *n, enum route route)
+{
+    return n->owed_n > 0 && n->pending_route == route;
+}
+
+static bool awaits_flood(const struct neighbour *n)
+{
+    return awaits(n, ROUTE_FLOOD) || n->owes_summary || n->owes_bans;
+}
+
+static bool awaits_branch(const struct neighbour *n)
+{
+    return awaits(n, ROUTE_BRANCH) || n->owes_place;
+}
+
+/* Returns false if this step's output buffer is full. */
+static bool flush_if_due(struct hs_core *c, struct neighbour *n, bool is_urgent, bool is_routine)
+{
+    bool is_branch = awaits_branch(n) && c->now.mono.ms >= core_branch_due_at(c, n);
+
+    if (!is_branch && !(n->is_urgent && is_urgent) &&
+        !(is_routine && (awaits_flood(n) || n->owes_end)))
+        return true;
+    if (!flush_to(c, n))
+        return false;
+    if (is_branch)
+        n->branch_at = later(n->branch_at, c->now.mono.ms) + core_mesh_batch_ms(c);
+    return true;
+}
+
 void core_mesh_flush(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
     bool is_routine = m->routine.is_due && c->now.mono.ms >= m->routine.at;
+    bool is_urgent = is_routine || (m->urgent.is_due && c->now.mono.ms >= m->urgent.at);
 
     for (; m->flush_ix < m->neighbours_hi; m->flush_ix++) {
         struct neighbour *n = &m->neighbours[m->flush_ix];
-        if (n->node != SELF && (is_routine || n->is_urgent) && !flush_to(c, n))
+        if (n->node != SELF && !flush_if_due(c, n, is_urgent, is_routine))
             return;
     }
     m->flush_ix = 0;
-    core_mesh_flushed(c, is_routine);
+    m->branch_at = 0;
+    if (is_urgent)
+        core_mesh_flushed(c, is_routine);
     for (uint32_t i = 0; i < m->neighbours_hi; i++) {
         const struct neighbour *n = &m->neighbours[i];
         if (n->node != SELF && n->is_urgent)
             m->urgent.is_due = true;
-        if (n->node != SELF && (n->owed_n > 0 || n->owes_summary || n->owes_bans))
+        if (n->node != SELF && awaits_flood(n))
             m->routine.is_due = true;
+        if (n->node != SELF && awaits_branch(n))
+            core_schedule_branch(c, n);
     }
 }

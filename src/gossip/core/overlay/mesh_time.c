@@ -80,8 +80,10 @@ int64_t core_mesh_flush_at(const struct hs_core *c)
 {
     const struct mesh *m = &c->mesh;
 
-    return sooner(m->urgent.is_due ? m->urgent.at : NEVER,
-                  m->routine.is_due ? m->routine.at : NEVER);
+    int64_t at =
+        sooner(m->urgent.is_due ? m->urgent.at : NEVER, m->routine.is_due ? m->routine.at : NEVER);
+
+    return m->branch_at != 0 ? sooner(at, m->branch_at) : at;
 }
 
 /* News could not be relayed before the next flush anyway. Outside a fleet, a failover may depend on

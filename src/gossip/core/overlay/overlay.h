@@ -98,10 +98,18 @@ void core_owe_ban_all(struct hs_core *c, const struct blacklisted *b);
 void core_owe_no_bans(struct hs_core *c, struct neighbour *n);
 uint32_t core_mesh_put_bans(struct hs_core *c, struct neighbour *n, uint8_t *dst);
 
+/* Whether this node has a place in the tree of changes, and no suspicion has just put it in doubt.
+ */
+static inline bool core_has_change_tree(const struct hs_core *c)
+{
+    return c->mesh.place.depth != PLACE_NONE && c->now.mono.ms >= c->mesh.alarm_until;
+}
+
 /* mesh_entries.c */
 uint64_t core_entry_hash(const struct entry *e);
 void core_entry_add(struct hs_core *c, uint16_t ix);
 void core_entry_remove(struct hs_core *c, uint16_t ix);
+bool core_change_uses_tree(const struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status);
 size_t core_arena_size(const struct hs_core_opts *opts);
 bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uint32_t len);
@@ -113,9 +121,17 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix);
 void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
-void core_owe_unsuppressed(struct hs_core *c, uint16_t ix, uint32_t what);
+void core_owe_change(struct hs_core *c, uint16_t ix, uint32_t what, bool uses_gates,
+                     bool uses_tree);
+void core_set_route(struct hs_core *c, struct neighbour *n, enum route route);
+struct tree_place core_place_for(const struct hs_core *c, const struct neighbour *n);
+void core_owe_place(struct hs_core *c, struct neighbour *n);
+int64_t core_branch_due_at(const struct hs_core *c, const struct neighbour *n);
+void core_schedule_branch(struct hs_core *c, const struct neighbour *n);
 void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
+struct neighbour *core_best_spare(const struct hs_core *c);
+void core_hurry_tree(struct hs_core *c);
 void core_mesh_accept(struct hs_core *c, struct hs_link l);
 void core_mesh_relink(struct hs_core *c, uint16_t ix);
 
@@ -124,6 +140,7 @@ uint8_t *core_mesh_frame(struct hs_core *c);
 uint32_t core_mesh_put_summary(struct hs_core *c, uint8_t *dst);
 void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
 uint32_t core_mesh_put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst);
+void core_mesh_send_heartbeat(struct hs_core *c, struct hs_link l, uint32_t flags);
 void core_mesh_flush(struct hs_core *c);
 
 /* mesh_status.c */

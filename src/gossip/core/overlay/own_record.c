@@ -57,12 +57,16 @@ bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced)
     /* Two processes with one ID would supersede each other's record forever, so limit the rate. */
     bool is_outbid = m->heard_version > version;
     m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : 2 * core_mesh_batch_ms(c));
+    bool is_routine = !m->must_refute && core_has_change_tree(c) && !core_is_departing(c);
+
     m->must_refute = false;
     memcpy(m->own, record, len);
     m->own_len = (uint16_t)len;
     version = ((is_outbid ? m->heard_version : version) | 1) + 1;
+    m->is_own_routine = is_routine;
     core_entry_set(c, SELF, version > by_clock ? version : by_clock, HS_MESH_ALIVE);
-    core_hurry_all(c);
+    m->is_own_routine = false;
+    (is_routine ? core_hurry_tree : core_hurry_all)(c);
     m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at already limits the rate */
     if (!is_same)
         core_budget_charge(c);

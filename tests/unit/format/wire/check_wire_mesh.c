@@ -30,6 +30,7 @@ static const struct {
     {{.type = HS_ITEM_STATUS, .id = BYTES(ID_A), .small = HS_MESH_FAIL, .other = BYTES(ID_B)}, 95},
     {{.type = HS_ITEM_FORGET, .id = BYTES(ID_A), .number = 60}, 48},
     {{.type = HS_ITEM_TOMBSTONE, .id = BYTES(ID_A), .number = UINT64_MAX, .small = 1}, 53},
+    {{.type = HS_ITEM_PLACE, .id = BYTES(ID_A), .number = 3, .small = 1}, 53},
     {{.type = HS_ITEM_TALLY, .id = BYTES(ID_A), .number = 8, .age_ms = 70000, .data = buckets}, 57},
     {{.type = HS_ITEM_VOTES, .id = BYTES(ID_A), .number = 8, .age_ms = 70000, .data = buckets}, 57},
     {{.type = HS_ITEM_SUMMARY, .data = buckets, .data_len = sizeof(buckets)}, 2052},

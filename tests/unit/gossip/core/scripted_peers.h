@@ -43,7 +43,7 @@ struct scripted_peer {
     struct hs_dial dial;
     char dialled_ip[HS_IP_LEN];
     uint32_t dials_n, asks_n, closings_n;
-    uint32_t got[HS_MSG_TYPES], got_items[HS_ITEM_TOMBSTONE + 1];
+    uint32_t got[HS_MSG_TYPES], got_items[HS_ITEM_PLACE + 1];
     uint8_t got_abilities, got_fleet; /* of the last header */
     uint8_t got_flags;                /* of the last mesh frame */
     /* What the core has told any peer about this peer. */

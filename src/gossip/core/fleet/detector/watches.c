@@ -46,7 +46,7 @@ void fleet_send_heartbeat(struct hs_core *c, uint16_t ix)
         return;
     core_receipt_expect(c, n);
     set_request(c, w, c->now.mono.ms);
-    core_mesh_send(c, n->link, HS_MESH_WANTS_REPLY, HS_MESH_HDR_LEN);
+    core_mesh_send_heartbeat(c, n->link, HS_MESH_WANTS_REPLY);
     c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
 }
 
