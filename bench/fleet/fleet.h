@@ -170,10 +170,12 @@ void links_flush(struct fleet *f);
 
 /* ---- frames.c ---- */
 
-/* The link for news of the member at `place`, or NULL if there is none. */
-struct link *relay_for(const struct fleet *f, uint32_t place);
+/* The link for news of the members, or NULL if there is none. */
+struct link *first_relay(const struct fleet *f);
 void send_header(struct fleet *f, struct link *l, uint16_t type);
 void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags);
+/* Tells the member's place in the tree of changes. */
+void send_place(struct fleet *f, struct link *l);
 void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record);
 void send_verdict(struct fleet *f, struct link *l, uint32_t place);
 /* Fails the member of this record, whom the roster has reaped already. */

@@ -10,12 +10,12 @@ enum { /* the limits of a real neighbour's flush */
        FRAME_FILL = 48 << 10,
 };
 
-/* One member's changes take one link, so they keep their order. While the target joins, its seed
- * stands in for the relays. */
-struct link *relay_for(const struct fleet *f, uint32_t place)
+/* All changes take one link, as they do from a parent in the tree of changes. While the target
+ * joins, its seed stands in for the relays. */
+struct link *first_relay(const struct fleet *f)
 {
     for (uint32_t k = 0; k < RELAYS; k++) {
-        struct link *l = f->relays[(place + k) % RELAYS];
+        struct link *l = f->relays[k];
         if (l != NULL && l->is_neighbour)
             return l;
     }
@@ -57,6 +57,21 @@ void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags)
 
     if (p != NULL)
         finish_mesh(f, l, p, flags, HS_MESH_HDR_LEN);
+}
+
+/* The target has two branches, as the average member has: it gets changes on one, and relays them
+ * on the other. It is the root, because that fits any ID. All other links are spare. */
+void send_place(struct fleet *f, struct link *l)
+{
+    uint8_t *p = link_room(f, l, HS_MESH_HDR_LEN + HS_ITEM_MAX);
+    bool is_child = l == f->relays[0] || l == f->relays[1];
+    struct hs_item item = {.type = HS_ITEM_PLACE,
+                           .id = (const uint8_t *)f->roster.target_id.hex,
+                           .number = is_child ? 2 : 3,
+                           .small = is_child};
+
+    if (p != NULL)
+        finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + hs_wire_put_item(p + HS_MESH_HDR_LEN, &item));
 }
 
 void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record)
@@ -133,7 +148,7 @@ void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MES
 void send_confirmations(struct fleet *f, struct link *l, struct hs_ask_header reminder)
 {
     const struct roster *r = &f->roster;
-    uint32_t place = l == relay_for(f, 0) ? 0 : r->places_n;
+    uint32_t place = l == first_relay(f) ? 0 : r->places_n;
     struct hs_ask_header h = {.id = reminder.id, .round = reminder.round};
 
     for (uint8_t *p; !h.is_last && (p = link_room(f, l, FRAME_FILL + HS_ASK_ITEM_LEN)) != NULL;) {

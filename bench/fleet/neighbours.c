@@ -1,7 +1,7 @@
 /* neighbours.c - what the hollow members that are linked to the target do.
  *
  * The target's three predecessors on the rings are the relays. Each change reaches the target once,
- * through one relay, at its planned time. Any member that the target dials answers for itself.
+ * through the first, at its planned time. Any member that the target dials answers for itself.
  */
 #include "fleet.h"
 
@@ -11,7 +11,7 @@ enum { SUMMARY_GAP_MS = 4000 }; /* as between a real member's summaries while ch
 
 void neighbours_tell(struct fleet *f, const struct change *c)
 {
-    struct link *relay = relay_for(f, c->place);
+    struct link *relay = first_relay(f);
     bool is_status = c->kind == CHANGE_CRASH || c->kind == CHANGE_LOSS;
 
     if (relay == NULL)
@@ -73,7 +73,7 @@ static void read_status(struct fleet *f, struct link *l, uint32_t place, const s
     }
     f->counts[N_ACCUSED]++;
     roster_renew(&f->roster, place);
-    send_entry(f, relay_for(f, place) != NULL ? relay_for(f, place) : l, place, true);
+    send_entry(f, first_relay(f) != NULL ? first_relay(f) : l, place, true);
 }
 
 static void read_item(struct fleet *f, struct link *l, const struct hs_item *item)
@@ -84,6 +84,8 @@ static void read_item(struct fleet *f, struct link *l, const struct hs_item *ite
         memset(l->owed, 0, sizeof(l->owed));
         read_summary(f, l, item->data);
     }
+    if (item->type == HS_ITEM_PLACE)
+        send_place(f, l);
     if (item->type == HS_ITEM_DEFINITIONS_WANTED)
         send_definitions(f, l, item);
     if (item->type != HS_ITEM_MEMBER && item->type != HS_ITEM_STATUS)
