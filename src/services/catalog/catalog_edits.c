@@ -93,10 +93,9 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
     uint64_t host = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
     uint64_t member = hash_text(hash_text(host, n->nodename), hs_topo_tags(n)) + n->is_drained;
     member = hash_text(hash_text(member, catalog_zone(n)), hs_self_report_of(n).release);
-    for (uint32_t i = 0;
-         l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
+    for (uint32_t i = 0; l != NULL ? i < l->definitions->n : hs_services_next(&at, &s);
          i++, line = at) {
-        if ((unchanged >> i & 1) != 0)
+        if ((unchanged >> i & 1) != 0 || (l != NULL && !hs_catalog_instance_at(t, node, i, &s)))
             continue;
         in.port = s.port;
         in.index = i % HS_INSTANCES_MAX;
@@ -155,7 +154,7 @@ static uint64_t find_unchanged(const struct update *u, uint32_t node)
     for (uint32_t i = 0; a != NULL && b != NULL && i < a->definitions->n && i < b->definitions->n;
          i++) {
         const struct hs_definition *d = &a->definitions->v[i], *e = &b->definitions->v[i];
-        if (hs_fields_equal(d->fields, e->fields) &&
+        if ((d == e || hs_fields_equal(d->fields, e->fields)) &&
             memcmp(a->results + d->first_check, b->results + e->first_check,
                    d->checks_n * sizeof(a->results[0])) == 0)
             bits |= UINT64_C(1) << i;

@@ -86,15 +86,39 @@ static bool may_have_reserve(struct member m)
     return false;
 }
 
+/* The usual change is a check's result. Each instance has then kept its index, and only one whose
+ * result is damped or has changed can have another state. */
+static bool tell_results(struct hs_events *w, struct member before, struct member after)
+{
+    const struct hs_listing *a = listing_of(before), *b = listing_of(after);
+    if (a == NULL || b == NULL || a->definitions != b->definitions)
+        return false;
+    for (uint32_t i = 0; i < b->definitions->n; i++) {
+        struct hs_service s, old;
+        uint16_t result = hs_definition_result(&b->definitions->v[i], b->results);
+        if (result == hs_definition_result(&a->definitions->v[i], a->results) &&
+            !hs_services_is_damped(result))
+            continue;
+        if (instance_at(after, i, &s) && instance_at(before, i, &old) &&
+            (old.result != s.result || hs_catalog_state(before.topo, before.node, &old) !=
+                                           hs_catalog_state(after.topo, after.node, &s)))
+            emit(w, HS_EVENTS_SERVICE, after, i);
+    }
+    return true;
+}
+
 void events_services(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                      const struct hs_topo_node *n)
 {
     struct member before = {k->old, o}, after = {k->new, n};
     struct hs_service s, other;
-    if (o != NULL && n != NULL && strcmp(hs_topo_services(o), hs_topo_services(n)) == 0 &&
-        listing_of(before) == listing_of(after) && o->is_drained == n->is_drained &&
-        hs_catalog_is_in_service(o) == hs_catalog_is_in_service(n) && !o->is_unstable &&
-        !may_have_reserve(after))
+    bool is_same_host = o != NULL && n != NULL && o->is_drained == n->is_drained &&
+                        hs_catalog_is_in_service(o) == hs_catalog_is_in_service(n) &&
+                        !o->is_unstable && !n->is_unstable;
+    if (is_same_host &&
+        (tell_results(w, before, after) ||
+         (listing_of(before) == listing_of(after) &&
+          strcmp(hs_topo_services(o), hs_topo_services(n)) == 0 && !may_have_reserve(after))))
         return;
     for (uint32_t i = 0; instance_at(before, i, &s); i++)
         if (!find(after, before, i, &s, &other))
