@@ -110,6 +110,7 @@ struct hs_events_entry {
 };
 
 struct hs_events;
+struct hs_published;
 struct hs_tls;
 
 struct hs_events_conf {
@@ -119,7 +120,7 @@ struct hs_events_conf {
     const struct hs_links *links;  /* link_facts.h; may be NULL */
     uint32_t reader;               /* the event thread's snapshot reader index */
     uint32_t nodes_max;
-    void (*told)(void *ctx); /* called on the event thread after events were added */
+    void (*told)(void *ctx); /* called on the event thread or the owner after events were added */
     void *told_ctx;
 };
 
@@ -133,6 +134,11 @@ void hs_events_run(struct hs_events *w);
 void hs_events_stop(struct hs_events *w);
 /* The event thread's wake-up. Post it after publishing `snapshot` or `monitored`. */
 struct hs_wake *hs_events_wake(struct hs_events *w);
+
+/* The owner calls this with each snapshot that it has just published. If the snapshot has only
+ * routine changes, emits their events and returns true. Otherwise the event thread must be woken.
+ */
+bool hs_events_take_routine(struct hs_events *w, const struct hs_published *p);
 
 /* Emits an event that another module detected, and wakes the listeners. The text is key=value
  * pairs, already escaped. Any thread. */

@@ -81,8 +81,11 @@ struct hs_owner_conf {
     uint32_t reactors;
     struct hs_store *store;
     struct hs_snapshot *snapshot;
-    struct hs_wake *wake;        /* unused with conf.inline_reactor: the reactor's serves both */
-    struct hs_wake *published;   /* posted for new snapshots; may be NULL */
+    struct hs_wake *wake;      /* unused with conf.inline_reactor: the reactor's serves both */
+    struct hs_wake *published; /* posted for new snapshots; may be NULL */
+    /* If set, gets each new snapshot first. After true, `published` is posted only now and then. */
+    bool (*take_routine)(void *ctx, const struct hs_published *p);
+    void *take_routine_ctx;
     struct hs_wake *followed;    /* posted for snapshots with a change; may be NULL */
     void (*shutdown)(void *ctx); /* called for a client's SHUTDOWN */
     void *shutdown_ctx;

@@ -197,6 +197,7 @@ struct hs_lock;
 struct hs_lock *hs_lock_create(void); /* NULL if out of memory */
 void hs_lock_destroy(struct hs_lock *l);
 void hs_lock_take(struct hs_lock *l);
+bool hs_lock_try(struct hs_lock *l); /* takes the lock only if it is free */
 void hs_lock_release(struct hs_lock *l);
 
 /* A pointer that one writer replaces and readers load without locks. Epoch-based reclamation

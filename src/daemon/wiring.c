@@ -94,7 +94,12 @@ static int build_links(struct daemon *d)
     return d->links != NULL && d->link_tests != NULL ? DAEMON_OK : no_memory(d, "the links");
 }
 
-/* On the event thread's thread: events are there for who wants them. */
+static bool take_routine(void *events, const struct hs_published *p)
+{
+    return hs_events_take_routine(events, p);
+}
+
+/* Wakes those who wait for events. */
 static void told(void *ctx)
 {
     struct daemon *d = ctx;
@@ -252,6 +257,8 @@ static int build_owner(struct daemon *d)
         .wake = &d->owner_wake,
         .published =
             d->server.on_snapshot != NULL ? d->server.on_snapshot : hs_events_wake(d->watch),
+        .take_routine = take_routine,
+        .take_routine_ctx = d->watch,
         .followed = d->server.on_change,
         .shutdown = daemon_signals_stop,
         .shutdown_ctx = d,

@@ -41,6 +41,11 @@ void hs_lock_take(struct hs_lock *l)
     HS_ASSERT(e == 0);
 }
 
+bool hs_lock_try(struct hs_lock *l)
+{
+    return pthread_mutex_trylock(&l->mutex) == 0;
+}
+
 void hs_lock_release(struct hs_lock *l)
 {
     int e = pthread_mutex_unlock(&l->mutex);

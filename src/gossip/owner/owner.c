@@ -117,6 +117,8 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->wake = conf->conf.inline_reactor ? hs_net_port(conf->net, 0).wake : conf->wake;
     o->published = conf->published;
     o->followed = conf->followed;
+    o->take_routine = conf->take_routine;
+    o->take_routine_ctx = conf->take_routine_ctx;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
     o->rewrite = conf->rewrite;

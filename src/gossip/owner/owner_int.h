@@ -245,6 +245,8 @@ struct hs_owner {
     int64_t gap_ns;       /* the pause after a large fleet's last snapshot */
     int64_t shown_ns;     /* when snapshot consumers were last woken */
 
+    bool (*take_routine)(void *ctx, const struct hs_published *p);
+    void *take_routine_ctx;
     uint64_t save_seq, saved_seq;
     uint64_t drain_seq; /* of the save that has the last HS_CMD_DRAIN */
     bool save_pending, save_sync;

@@ -35,7 +35,8 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
     struct hs_published *p = owner_view_renew(o);
     if (p == NULL)
         return NULL;
-    hs_conf_copy(&p->conf, &o->conf);
+    if (p->version == 0 || p->conf_n != o->conf_n) /* a recycled snapshot has a configuration */
+        hs_conf_copy(&p->conf, &o->conf);
     p->conf_n = o->conf_n;
     atomic_store_explicit(&p->refresh_at_ms, 0, memory_order_relaxed);
     atomic_store_explicit(&p->awaited_until_ms, 0, memory_order_relaxed);
@@ -183,7 +184,8 @@ static void publish(struct hs_owner *o, int64_t from)
     tell_move(o, topo);
     owner_tell_changed(o);
     owner_notes_flush(o);
-    if (o->published != NULL && (changed || is_large_fleet(o) ||
+    bool is_taken = o->take_routine != NULL && o->take_routine(o->take_routine_ctx, p);
+    if (o->published != NULL && ((!is_taken && (changed || is_large_fleet(o))) ||
                                  from - o->shown_ns >= owner_show_after_ms(o) * OWNER_NS_PER_MS)) {
         hs_wake_post(o->published);
         o->shown_ns = from;

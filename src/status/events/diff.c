@@ -329,6 +329,26 @@ void events_moving(struct hs_events *w, const struct look *k)
     }
 }
 
+static bool keeps_its_standing(const struct hs_topo_node *o, const struct hs_topo_node *n)
+{
+    return memcmp(&o->id, &n->id, HS_ID_LEN) == 0 && o->flags == n->flags &&
+           o->has_left == n->has_left && o->cport == n->cport && strcmp(o->ip, n->ip) == 0;
+}
+
+bool events_are_routine(const struct look *k)
+{
+    struct hs_topo_changes changes = changes_of(k);
+    if (changes.nodes == NULL || changes.n > EVENTS_ROUTINE_MAX ||
+        k->old->nodes_n != k->new->nodes_n || k->old->clones_n != k->new->clones_n)
+        return false;
+    for (uint32_t c = 0; c < changes.n; c++) {
+        uint32_t i = changes.nodes[c];
+        if (i < k->new->nodes_n && !keeps_its_standing(&k->old->nodes[i], &k->new->nodes[i]))
+            return false;
+    }
+    return true;
+}
+
 /* ---- the cluster ---- */
 
 static void state(struct hs_events *w, const struct hs_topo *o, const struct hs_topo *n)

@@ -1,4 +1,8 @@
 /* events.c - the thread: a look at each published view, at its own pace.
+ *
+ * Waking this thread costs more than comparing a few members, and a view that it skips would merge
+ * events. The owner therefore compares a fleet's routine changes itself, while it has them in its
+ * cache. Those changes begin no condition, so the search for conditions keeps its idle pace.
  */
 #include "events_int.h"
 
@@ -48,6 +52,7 @@ struct hs_events *hs_events_create(const struct hs_events_conf *conf)
         return NULL;
     w->conf = *conf;
     w->wake.fd = -1;
+    w->look_lock = hs_lock_create();
     w->was = hs_reserve(conf->nodes_max * sizeof(w->was[0]));
     w->is = hs_reserve(conf->nodes_max * sizeof(w->is[0]));
     w->buckets = hs_reserve((4 * (size_t)conf->nodes_max + 16) * sizeof(w->buckets[0]));
@@ -55,7 +60,7 @@ struct hs_events *hs_events_create(const struct hs_events_conf *conf)
     uint64_t before_first = (uint64_t)hs_clock().wall.ms * 1000;
     w->announced = before_first;
     bool ok = journal_init(&w->journal, before_first) && w->was != NULL && w->is != NULL &&
-              w->buckets != NULL && hs_wake_init(&w->wake) == 0;
+              w->buckets != NULL && w->look_lock != NULL && hs_wake_init(&w->wake) == 0;
     if (!ok) {
         hs_events_destroy(w);
         return NULL;
@@ -70,6 +75,7 @@ void hs_events_destroy(struct hs_events *w)
     if (w->wake.fd >= 0)
         hs_wake_fini(&w->wake);
     journal_fini(&w->journal);
+    hs_lock_destroy(w->look_lock);
     hs_published_drop(w->seen);
     hs_free(w->was);
     hs_free(w->is);
@@ -95,16 +101,22 @@ void hs_events_asked_for_data(struct hs_events *w)
     atomic_store_explicit(&w->asked_for_data_ms, hs_clock().mono.ms, memory_order_relaxed);
 }
 
+static void tell_differences(struct hs_events *w, const struct look *k)
+{
+    if (k->old->version == k->new->version) {
+        events_moving(w, k);
+    } else {
+        events_match(w, k);
+        events_diff(w, k);
+    }
+}
+
 void events_look(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->new->nodes_n <= w->conf.nodes_max);
     EVENTS_COUNT(w, looks);
-    if (k->old != NULL && k->old->version == k->new->version) {
-        events_moving(w, k);
-    } else if (k->old != NULL) {
-        events_match(w, k);
-        events_diff(w, k);
-    }
+    if (k->old != NULL && k->old != k->new)
+        tell_differences(w, k);
     /* That search visits every node, so the patches of a large fleet share it. */
     if (k->new->is_patch && k->new->nodes_n > EVENTS_CHECK_NODES_MIN && k->old != NULL &&
         k->old->clones_n == k->new->clones_n && k->now.mono.ms < w->check_ms)
@@ -147,10 +159,38 @@ static uint64_t publications(const struct hs_events *w)
 static void wake_listeners(struct hs_events *w)
 {
     uint64_t newest = hs_events_newest(w);
-    if (newest == w->announced)
-        return;
-    w->announced = newest;
-    w->conf.told(w->conf.told_ctx);
+    if (atomic_exchange(&w->announced, newest) != newest)
+        w->conf.told(w->conf.told_ctx);
+}
+
+static void remember(struct hs_events *w, const struct hs_published *p)
+{
+    hs_published_keep(p);
+    hs_published_drop(w->seen);
+    w->seen = p;
+}
+
+/* These facts of the owner begin or end a condition at once. */
+static bool has_same_facts(const struct hs_published *a, const struct hs_published *b)
+{
+    return a->conf_n == b->conf_n && strcmp(a->save_error, b->save_error) == 0 &&
+           memcmp(&a->troubles, &b->troubles, sizeof(a->troubles)) == 0;
+}
+
+bool hs_events_take_routine(struct hs_events *w, const struct hs_published *p)
+{
+    if (!p->topo->is_patch || w->conf.monitored != NULL || !hs_lock_try(w->look_lock))
+        return false;
+    const struct look k = {
+        .old = w->seen != NULL ? w->seen->topo : NULL, .new = p->topo, .now = hs_clock()};
+    bool is_routine = k.old != NULL && has_same_facts(w->seen, p) && events_are_routine(&k);
+    if (is_routine) {
+        tell_differences(w, &k);
+        remember(w, p);
+    }
+    hs_lock_release(w->look_lock);
+    wake_listeners(w);
+    return is_routine;
 }
 
 /* `own` describes this node, and `cluster` is what the events are about. Without `monitor` they
@@ -176,11 +216,8 @@ static void compare(struct hs_events *w, const struct hs_published *own,
     if (w->conf.tls != NULL)
         k.refusals_n = hs_tls_refusals(w->conf.tls, k.refusals);
     events_look(w, &k);
-    if (is_empty)
-        return;
-    hs_published_keep(cluster);
-    hs_published_drop(w->seen);
-    w->seen = cluster;
+    if (!is_empty)
+        remember(w, cluster);
 }
 
 static void take_a_look(struct hs_events *w)
@@ -190,12 +227,14 @@ static void take_a_look(struct hs_events *w)
     if (published == w->looked_at)
         return;
     w->looked_at = published;
+    hs_lock_take(w->look_lock); /* first, or the owner could overtake the kept view */
     const struct hs_published *own = keep(w, w->conf.snapshot);
     const struct hs_published *monitored =
         w->conf.monitored != NULL ? keep(w, w->conf.monitored) : NULL;
     const struct hs_published *cluster = w->conf.monitored != NULL ? monitored : own;
     if (own != NULL && cluster != NULL)
         compare(w, own, cluster);
+    hs_lock_release(w->look_lock);
     /* A fleet's next snapshot waits for this thread, and its owner sets the pace. */
     int64_t pace = cluster != NULL && cluster->topo->is_fleet ? 0 : EVENTS_PACE;
     hs_published_drop(own);

@@ -1,7 +1,7 @@
 /* events_int.h - what the files of this module share.
  *
- * All of struct hs_events but the journal, the counters and `stop` belongs to
- * the event thread's thread.
+ * All of struct hs_events but the journal, the counters and `stop` belongs to the holder of
+ * `look_lock`: the event thread, or the owner in hs_events_take_routine().
  */
 #ifndef HEARSAY_EVENTS_INT_H
 #define HEARSAY_EVENTS_INT_H
@@ -23,8 +23,9 @@ enum {
     EVENTS_CHECK_NODES_MIN = 512,  /* a smaller fleet is searched in every look */
     EVENTS_REST_MS = 60 * 1000,    /* the owner wakes it before */
     EVENTS_FAILOVERS_MAX = 1024,   /* crashes, and also switches, that are remembered */
-    EVENTS_LOG_FIELDS = 5,         /* of a condition's log line */
-    EVENTS_ENDED_MAX = 256, /* ends of connections that are remembered; the oldest give way */
+    EVENTS_ROUTINE_MAX = 128, /* changed members in a snapshot that the owner compares itself */
+    EVENTS_LOG_FIELDS = 5,    /* of a condition's log line */
+    EVENTS_ENDED_MAX = 256,   /* ends of connections that are remembered; the oldest give way */
 };
 
 /* ---- table.c ---- */
@@ -165,9 +166,10 @@ struct hs_events {
     struct hs_events_conf conf;
     struct journal journal;
     struct hs_wake wake;
+    struct hs_lock *look_lock;
     const struct hs_published *seen; /* kept, to compare the next one with */
     uint64_t looked_at;              /* publications() at the last look */
-    uint64_t announced;              /* the newest event that listeners were woken for */
+    _Atomic uint64_t announced;      /* the newest event that listeners were woken for */
     int64_t next_ms;                 /* no look before */
     int64_t check_ms; /* no search for conditions before this time, if the view is a patch */
     uint64_t sound;   /* version + 1 of the last view that had none of the
@@ -209,6 +211,8 @@ void events_look(struct hs_events *w, const struct look *k);
 
 /* diff.c, moves.c */
 void events_diff(struct hs_events *w, const struct look *k);
+/* Whether a patch has only routine changes: of tags, instances, drains and links. */
+bool events_are_routine(const struct look *k);
 void events_moves(struct hs_events *w, const struct look *k);
 /* Of two views of one version. */
 void events_moving(struct hs_events *w, const struct look *k);
