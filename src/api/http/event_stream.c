@@ -184,6 +184,14 @@ enum MHD_Result stream_open(struct hs_http *m, struct MHD_Connection *c)
 
 /* ---- news ---- */
 
+bool stream_has_listeners(const struct hs_http *m)
+{
+    for (uint32_t i = 0; i < LISTENERS_MAX; i++)
+        if (m->listeners[i] != NULL)
+            return true;
+    return false;
+}
+
 bool stream_has_news(const struct hs_http *m)
 {
     return hs_events_newest(m->conf.watch) != m->told;

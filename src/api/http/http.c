@@ -63,7 +63,8 @@ static void wait(struct hs_http *m)
     int64_t left_ms = stream_due_ms(m) - hs_clock().mono.ms;
     if (MHD_get_timeout(m->server, &server_ms) == MHD_YES && (int64_t)server_ms < left_ms)
         left_ms = (int64_t)server_ms;
-    hs_doze_begin(&m->wake.doze);
+    if (stream_has_listeners(m)) /* otherwise, no event need wake this thread */
+        hs_doze_begin(&m->wake.doze);
     if (left_ms > 0 && !stream_has_news(m) && !atomic_load(&m->stop) && !atomic_load(&m->renew)) {
         struct pollfd fds[] = {{.fd = server_fd, .events = POLLIN},
                                {.fd = m->wake.fd, .events = POLLIN}};

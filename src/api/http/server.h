@@ -188,6 +188,7 @@ void access_warn(const struct hs_conf *conf);
 
 enum MHD_Result stream_open(struct hs_http *m, struct MHD_Connection *c);
 enum MHD_Result stream_head(struct MHD_Connection *c);
+bool stream_has_listeners(const struct hs_http *m);
 bool stream_has_news(const struct hs_http *m);
 int64_t stream_due_ms(const struct hs_http *m);
 /* Wakes the listeners for whom there is something. */
