@@ -40,7 +40,7 @@ static uint64_t flips_of(const struct hs_topo *t)
 }
 
 /* A flip changes the instances of members that have not changed themselves. */
-static struct hs_topo_changes changes_of(const struct look *k)
+struct hs_topo_changes events_changes(const struct look *k)
 {
     if (flips_of(k->old) == flips_of(k->new))
         return hs_topo_changes(k->old, k->new);
@@ -56,7 +56,7 @@ static bool has_member(const struct hs_topo *t, uint32_t ix)
 /* Most nodes keep their places, so only the others are looked up. */
 void events_match(struct hs_events *w, const struct look *k)
 {
-    struct hs_topo_changes changes = changes_of(k);
+    struct hs_topo_changes changes = events_changes(k);
     events_clear_buckets(w, changes.n);
     for (uint32_t c = 0; c < changes.n; c++) {
         uint32_t i = hs_topo_changed(changes, c);
@@ -318,7 +318,7 @@ static void compare(struct hs_events *w, const struct look *k, const struct hs_t
 void events_moving(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->old->nodes_n == k->new->nodes_n);
-    struct hs_topo_changes changes = changes_of(k);
+    struct hs_topo_changes changes = events_changes(k);
     for (uint32_t c = 0; c < changes.n; c++) {
         uint32_t i = hs_topo_changed(changes, c);
         const struct hs_topo_node *o = &k->old->nodes[i], *n = &k->new->nodes[i];
@@ -327,26 +327,6 @@ void events_moving(struct hs_events *w, const struct look *k)
         if (o->is_kept != n->is_kept || flips_of(k->old) != flips_of(k->new))
             events_services(w, k, o, n);
     }
-}
-
-static bool keeps_its_standing(const struct hs_topo_node *o, const struct hs_topo_node *n)
-{
-    return memcmp(&o->id, &n->id, HS_ID_LEN) == 0 && o->flags == n->flags &&
-           o->has_left == n->has_left && o->cport == n->cport && strcmp(o->ip, n->ip) == 0;
-}
-
-bool events_are_routine(const struct look *k)
-{
-    struct hs_topo_changes changes = changes_of(k);
-    if (changes.nodes == NULL || changes.n > EVENTS_ROUTINE_MAX ||
-        k->old->nodes_n != k->new->nodes_n || k->old->clones_n != k->new->clones_n)
-        return false;
-    for (uint32_t c = 0; c < changes.n; c++) {
-        uint32_t i = changes.nodes[c];
-        if (i < k->new->nodes_n && !keeps_its_standing(&k->old->nodes[i], &k->new->nodes[i]))
-            return false;
-    }
-    return true;
 }
 
 /* ---- the cluster ---- */
@@ -384,7 +364,7 @@ static void cut_off(struct hs_events *w, const struct hs_topo *o, const struct h
 
 void events_diff(struct hs_events *w, const struct look *k)
 {
-    struct hs_topo_changes changes = changes_of(k);
+    struct hs_topo_changes changes = events_changes(k);
     for (uint32_t c = 0; c < changes.n; c++) {
         uint32_t i = hs_topo_changed(changes, c);
         if (!has_member(k->new, i))

@@ -1,9 +1,4 @@
-/* events.c - the thread: a look at each published view, at its own pace.
- *
- * Waking this thread costs more than comparing a few members, and a view that it skips would merge
- * events. The owner therefore compares a fleet's routine changes itself, while it has them in its
- * cache. Those changes begin no condition, so the search for conditions keeps its idle pace.
- */
+/* events.c - the thread: a look at each published view, at its own pace. */
 #include "events_int.h"
 
 #include "hearsay/published.h"
@@ -101,7 +96,7 @@ void hs_events_asked_for_data(struct hs_events *w)
     atomic_store_explicit(&w->asked_for_data_ms, hs_clock().mono.ms, memory_order_relaxed);
 }
 
-static void tell_differences(struct hs_events *w, const struct look *k)
+void events_tell_differences(struct hs_events *w, const struct look *k)
 {
     if (k->old->version == k->new->version) {
         events_moving(w, k);
@@ -116,7 +111,7 @@ void events_look(struct hs_events *w, const struct look *k)
     HS_ASSERT(k->new->nodes_n <= w->conf.nodes_max);
     EVENTS_COUNT(w, looks);
     if (k->old != NULL && k->old != k->new)
-        tell_differences(w, k);
+        events_tell_differences(w, k);
     /* That search visits every node, so the patches of a large fleet share it. */
     if (k->new->is_patch && k->new->nodes_n > EVENTS_CHECK_NODES_MIN && k->old != NULL &&
         k->old->clones_n == k->new->clones_n && k->now.mono.ms < w->check_ms)
@@ -156,41 +151,18 @@ static uint64_t publications(const struct hs_events *w)
     return version_of(w, w->conf.snapshot) + version_of(w, w->conf.monitored);
 }
 
-static void wake_listeners(struct hs_events *w)
+void events_wake_listeners(struct hs_events *w)
 {
     uint64_t newest = hs_events_newest(w);
     if (atomic_exchange(&w->announced, newest) != newest)
         w->conf.told(w->conf.told_ctx);
 }
 
-static void remember(struct hs_events *w, const struct hs_published *p)
+void events_remember(struct hs_events *w, const struct hs_published *p)
 {
     hs_published_keep(p);
     hs_published_drop(w->seen);
     w->seen = p;
-}
-
-/* These facts of the owner begin or end a condition at once. */
-static bool has_same_facts(const struct hs_published *a, const struct hs_published *b)
-{
-    return a->conf_n == b->conf_n && strcmp(a->save_error, b->save_error) == 0 &&
-           memcmp(&a->troubles, &b->troubles, sizeof(a->troubles)) == 0;
-}
-
-bool hs_events_take_routine(struct hs_events *w, const struct hs_published *p)
-{
-    if (!p->topo->is_patch || w->conf.monitored != NULL || !hs_lock_try(w->look_lock))
-        return false;
-    const struct look k = {
-        .old = w->seen != NULL ? w->seen->topo : NULL, .new = p->topo, .now = hs_clock()};
-    bool is_routine = k.old != NULL && has_same_facts(w->seen, p) && events_are_routine(&k);
-    if (is_routine) {
-        tell_differences(w, &k);
-        remember(w, p);
-    }
-    hs_lock_release(w->look_lock);
-    wake_listeners(w);
-    return is_routine;
 }
 
 /* `own` describes this node, and `cluster` is what the events are about. Without `monitor` they
@@ -217,7 +189,7 @@ static void compare(struct hs_events *w, const struct hs_published *own,
         k.refusals_n = hs_tls_refusals(w->conf.tls, k.refusals);
     events_look(w, &k);
     if (!is_empty)
-        remember(w, cluster);
+        events_remember(w, cluster);
 }
 
 static void take_a_look(struct hs_events *w)
@@ -239,7 +211,7 @@ static void take_a_look(struct hs_events *w)
     int64_t pace = cluster != NULL && cluster->topo->is_fleet ? 0 : EVENTS_PACE;
     hs_published_drop(own);
     hs_published_drop(monitored);
-    wake_listeners(w);
+    events_wake_listeners(w);
     int64_t to = clock_ms();
     /* A second without a core must not cost twenty without events. */
     w->next_ms = to + pace * (hs_clock_cpu_ns() - cpu_from) / 1000000;
@@ -258,7 +230,7 @@ void hs_events_run(struct hs_events *w)
         int64_t wait_ms = w->next_ms - clock_ms();
         if (wait_ms <= 0)
             take_a_look(w);
-        wake_listeners(w); /* for events from other threads */
+        events_wake_listeners(w); /* for events from other threads */
         hs_doze_begin(&w->wake.doze);
         if (wait_ms > 0)
             hs_wake_wait(&w->wake, (int)wait_ms);

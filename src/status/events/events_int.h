@@ -208,11 +208,13 @@ static inline bool is_member(const struct hs_topo_node *n)
 void events_tell(struct hs_events *w, const struct line *l);
 /* Everything that differs, and every condition. */
 void events_look(struct hs_events *w, const struct look *k);
+void events_tell_differences(struct hs_events *w, const struct look *k);
+void events_remember(struct hs_events *w, const struct hs_published *p);
+void events_wake_listeners(struct hs_events *w);
 
 /* diff.c, moves.c */
 void events_diff(struct hs_events *w, const struct look *k);
-/* Whether a patch has only routine changes: of tags, instances, drains and links. */
-bool events_are_routine(const struct look *k);
+struct hs_topo_changes events_changes(const struct look *k);
 void events_moves(struct hs_events *w, const struct look *k);
 /* Of two views of one version. */
 void events_moving(struct hs_events *w, const struct look *k);
