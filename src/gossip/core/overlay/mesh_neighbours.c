@@ -5,7 +5,7 @@
  */
 #include "overlay/overlay.h"
 
-enum { BUSY_PAUSE_MS = 500, EARLY_PART = 4 };
+enum { BUSY_PAUSE_MS = 500, SLACK_PART = 4 };
 
 uint32_t core_owed_stride(const struct hs_core_opts *opts)
 {
@@ -25,15 +25,19 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix)
     return place == 0 ? NULL : &c->mesh.neighbours[place - 1];
 }
 
-/* A batch that comes a little early is not held up, or each hop would add a timer and a delay. */
-int64_t core_branch_due_at(const struct hs_core *c, const struct neighbour *n)
+/* A child's link waits a little longer than the parent's, so that the parent's next batch usually
+ * ends the pause. Otherwise each hop would add a timer and a delay. */
+void core_pause_branch(const struct hs_core *c, struct neighbour *n)
 {
-    return later(n->branch_at - core_mesh_batch_ms(c) / EARLY_PART, 1);
+    int64_t ms = core_mesh_batch_ms(c);
+    bool follows_parent = c->mesh.parent != SELF && n->node != c->mesh.parent;
+
+    n->branch_at = c->now.mono.ms + ms + (follows_parent ? ms / SLACK_PART : 0);
 }
 
 void core_schedule_branch(struct hs_core *c, const struct neighbour *n)
 {
-    int64_t at = core_branch_due_at(c, n);
+    int64_t at = later(n->branch_at, 1);
 
     c->mesh.branch_at = c->mesh.branch_at != 0 ? sooner(c->mesh.branch_at, at) : at;
 }
@@ -118,6 +122,8 @@ void core_owe_change(struct hs_core *c, uint16_t ix, uint32_t what, bool uses_ga
         if (n->node == SELF || (uses_gates && core_is_suppressed(c, n, e->key)) ||
             (uses_tree && ix != SELF && n->node == e->sender))
             continue;
+        if (uses_tree && ix != SELF && e->sender == c->mesh.parent)
+            n->branch_at = 0; /* the parent has paused already */
         owe_by(c, n, ix, what, route);
         if (uses_tree && route == ROUTE_FLOOD)
             core_hurry(c, n);

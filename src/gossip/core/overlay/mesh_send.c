@@ -217,7 +217,7 @@ static bool awaits_branch(const struct neighbour *n)
 /* Returns false if this step's output buffer is full. */
 static bool flush_if_due(struct hs_core *c, struct neighbour *n, bool is_urgent, bool is_routine)
 {
-    bool is_branch = awaits_branch(n) && c->now.mono.ms >= core_branch_due_at(c, n);
+    bool is_branch = awaits_branch(n) && c->now.mono.ms >= n->branch_at;
 
     if (!is_branch && !(n->is_urgent && is_urgent) &&
         !(is_routine && (awaits_flood(n) || n->owes_end)))
@@ -225,7 +225,7 @@ static bool flush_if_due(struct hs_core *c, struct neighbour *n, bool is_urgent,
     if (!flush_to(c, n))
         return false;
     if (is_branch)
-        n->branch_at = later(n->branch_at, c->now.mono.ms) + core_mesh_batch_ms(c);
+        core_pause_branch(c, n);
     return true;
 }
 

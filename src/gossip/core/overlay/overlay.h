@@ -126,7 +126,7 @@ void core_owe_change(struct hs_core *c, uint16_t ix, uint32_t what, bool uses_ga
 void core_set_route(struct hs_core *c, struct neighbour *n, enum route route);
 struct tree_place core_place_for(const struct hs_core *c, const struct neighbour *n);
 void core_owe_place(struct hs_core *c, struct neighbour *n);
-int64_t core_branch_due_at(const struct hs_core *c, const struct neighbour *n);
+void core_pause_branch(const struct hs_core *c, struct neighbour *n);
 void core_schedule_branch(struct hs_core *c, const struct neighbour *n);
 void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
