@@ -107,8 +107,10 @@ static void put_checks_of_node(struct output *o, uint32_t node)
     bool is_alive = hs_catalog_is_in_service(&t->nodes[node]);
     for (uint32_t i = 0; !is_alive && hs_catalog_instance_at(t, node, i, &s); i++)
         is_alive = hs_catalog_state(t, &t->nodes[node], &s) != HS_INSTANCE_DOWN;
+    bool shows_node =
+        o->status == CHECK_ANY || o->status == (is_alive ? CHECK_PASSING : CHECK_CRITICAL);
     /* An instance without a check shows only in this digest. */
-    for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++)
+    for (uint32_t i = 0; shows_node && hs_catalog_describe(t, node, i, &about); i++)
         checks.instances += object_hash_of(&about.definition);
     check_list_add_node(&checks, is_alive);
     if (!hs_catalog_instance_at(t, node, 0, &s))

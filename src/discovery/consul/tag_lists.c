@@ -86,6 +86,19 @@ static void put_service(struct hs_buffer *out, const struct hs_instances *list,
     json_decref(sets);
 }
 
+/* Takes the pieces of `next`. The memo keeps the memory of its text, because new pages are slow. */
+static void remember(struct tag_memo *memo, struct tag_memo *next, const struct hs_buffer *text)
+{
+    hs_free(memo->pieces);
+    memo->pieces = next->pieces;
+    memo->mask = next->mask;
+    next->pieces = NULL;
+    memo->text.n = 0;
+    hs_buffer_put(&memo->text, text->p, text->n);
+    if (memo->text.failed)
+        tag_memo_free(memo);
+}
+
 void tag_lists_put(struct hs_buffer *out, const struct source *from, const struct filter *f)
 {
     uint32_t n;
@@ -95,6 +108,8 @@ void tag_lists_put(struct hs_buffer *out, const struct source *from, const struc
         next.mask = 2 * next.mask + 1;
     next.pieces = hs_alloc((next.mask + 1) * sizeof(next.pieces[0]));
     out->failed = out->failed || next.pieces == NULL;
+    if (from->memo != NULL) /* growth would copy the text, and touch twice as many new pages */
+        hs_buffer_reserve(out, from->memo->text.n);
     hs_json_open(out, NULL, '{');
     for (uint32_t i = 0; i < n && !out->failed; i++) {
         uint64_t digest = digest_of(all[i], f);
@@ -112,12 +127,6 @@ void tag_lists_put(struct hs_buffer *out, const struct source *from, const struc
     }
     hs_json_close(out, '}');
     if (from->memo != NULL && !out->failed)
-        hs_buffer_put(&next.text, out->p, out->n);
-    if (next.text.n == 0) {
-        tag_memo_free(&next);
-        return;
-    }
-    next.query = from->memo->query;
-    tag_memo_free(from->memo);
-    *from->memo = next;
+        remember(from->memo, &next, out);
+    tag_memo_free(&next);
 }
