@@ -191,6 +191,7 @@ file(GLOB micro_helpers CONFIGURE_DEPENDS bench/micro/[!b]*.c)
 file(GLOB micro_benches CONFIGURE_DEPENDS bench/micro/bench_*.c)
 set(micro_module_framer reactor) # a part of that module, reached through its private header
 set(micro_module_ring sync)
+set(micro_module_floor tls) # for OpenSSL
 if(HS_SANITIZE) # they would measure the sanitizer
   set(micro_benches "")
 endif()

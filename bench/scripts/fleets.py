@@ -3,6 +3,7 @@
 
     fleets.py sizes [PEERS...]   one member among emulated members (1000 16000)
     fleets.py news [MEMBERS]     the time until a change is everywhere (200)
+    fleets.py changes [MEMBERS]  the cost of a change beside Consul and Serf (54); needs both
     fleets.py serf [MEMBERS]     real members beside Serf agents (100); needs serf and nftables
     fleets.py asks [MEMBERS]     HEARSAY ASK beside Serf's queries (100); needs serf
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); `tools/dev bench all` fetches NATS
@@ -27,6 +28,7 @@ import subprocess
 import sys
 
 import fleet_asks
+import fleet_changes
 import fleet_dns
 import fleet_hop
 import fleet_nats
@@ -46,7 +48,7 @@ from crowd import Failed, enter_namespaces
 VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
          "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
-         "paced": (fleet_paced.measure, [8]),
+         "paced": (fleet_paced.measure, [8]), "changes": (fleet_changes.measure, [54]),
          "subscribers": (fleet_subscribers.measure, [1000, 9000]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
          "restart": (fleet_restart.measure, [5000]), "thousand": (fleet_thousand.measure, [1000]),
@@ -59,6 +61,7 @@ def main() -> None:
     p.add_argument("verb", choices=VERBS)
     p.add_argument("sizes", type=int, nargs="*", metavar="N")
     p.add_argument("--serf", default="serf", metavar="PROGRAM")
+    p.add_argument("--consul", default="consul", metavar="PROGRAM")
     p.add_argument("--nats", default=NATS, metavar="PROGRAM")
     p.add_argument("--gdnsd", default="/usr/sbin/gdnsd", metavar="PROGRAM")
     p.add_argument("--valkey", default=VALKEY, metavar="PROGRAM")

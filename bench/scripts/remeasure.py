@@ -34,7 +34,8 @@ def script(minutes: int, name: str, *words: object) -> Table:
 TABLES = {
     **{name: script(minutes, "fleets.py", name) for name, minutes in (
         ("dns", 1), ("restart", 1), ("relay", 4), ("publisher", 2), ("nats", 2), ("hop", 3),
-        ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6), ("paced", 5), ("subscribers", 2))},
+        ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6), ("paced", 5), ("subscribers", 2),
+        ("changes", 7))},
     "thousand": script(4, "fleets.py", "thousand", "--rounds", 1),
     "scaling": script(6, "scaling.py"),
     "backends": script(4, "backends.py"),

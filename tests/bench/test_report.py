@@ -2,6 +2,7 @@
 """bench/scripts/bench.py picks the right baseline, fills every row, and writes whole tables."""
 # may skip: needs serf and nft
 # may skip: needs nft
+# may skip: needs serf and consul
 # may skip: needs /usr/sbin/nats-server
 # may skip: needs /usr/sbin/gdnsd and dnsperf
 import argparse
@@ -131,6 +132,8 @@ class Program(unittest.TestCase):
                 ("hop", ("12", "--valkey", "redis-server"), "p50 time to reach all nodes, ms", 3),
                 ("restart", ("20",), "From the last answer to the next, s", 1),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
+                ("changes", ("12",), "CPU per change and member at 50 per second, µs", 4, "serf",
+                 "consul"),
                 ("asks", ("12",), "Median ask, ms", 3, "serf", "nft"),
                 ("thousand", ("12",), "Living members marked FAIL", 1, "nft"),
                 ("nats", ("12", "--nats", "/usr/sbin/nats-server"), "Messages per second", 3,
@@ -143,7 +146,7 @@ class Program(unittest.TestCase):
                 subprocess.run([sys.executable, ROOT / "bench/scripts/fleets.py", verb, *sizes,
                                 "--tiny", "--rounds", "1", "--page", self.page, "--log",
                                 self.page.with_name("log")], check=True, timeout=200)
-                cells = rf"( \| [\d.,]+){{{cells_n}}}"
+                cells = rf"( \| -?[\d.,]+){{{cells_n}}}"  # a difference of short runs
                 self.assertRegex(self.page.read_text(),
                                  rf"(?s)\Abefore\n.*\| {row}{cells} \|.*\nafter\n\Z")
 

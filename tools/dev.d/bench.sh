@@ -65,7 +65,7 @@ bench_all() {
         verb_build
         tools/dev peers || say "The tables that need a missing server will fail."
         (bench_nats) || say "The table 'nats' will fail."
-        (consul_programs consul) || say "The table 'consul' will fail."
+        (consul_programs consul) || say "The tables 'consul' and 'changes' will fail."
         ;;
     esac
     PATH=$ROOT/$CONSUL_DIR/consul/bin:$PATH /usr/bin/python3 bench/scripts/remeasure.py "$@"
