@@ -23,9 +23,9 @@ enum {
     EVENTS_CHECK_NODES_MIN = 512,  /* a smaller fleet is searched in every look */
     EVENTS_REST_MS = 60 * 1000,    /* the owner wakes it before */
     EVENTS_FAILOVERS_MAX = 1024,   /* crashes, and also switches, that are remembered */
-    EVENTS_ROUTINE_MAX = 128, /* changed members in a snapshot that the owner compares itself */
-    EVENTS_LOG_FIELDS = 5,    /* of a condition's log line */
-    EVENTS_ENDED_MAX = 256,   /* ends of connections that are remembered; the oldest give way */
+    EVENTS_ROUTINE_MAX = 8, /* changed members that the owner compares; more are worth a wake-up */
+    EVENTS_LOG_FIELDS = 5,  /* of a condition's log line */
+    EVENTS_ENDED_MAX = 256, /* ends of connections that are remembered; the oldest give way */
 };
 
 /* ---- table.c ---- */
