@@ -68,7 +68,7 @@ static const struct {
 } evidence[] = {
     [HS_GUARD_BY_CRASH] = {"crash", "has crashed"},
     [HS_GUARD_BY_AGENT] = {"agent", "has crashed, as its agent reports"},
-    [HS_GUARD_BY_LOST_DATA] = {"lost-data", "has lost its data"},
+    [HS_GUARD_BY_LOST_DATA] = {"lost-data", "may have lost data"},
     [HS_GUARD_BY_REVOCATION] = {"revocation", "is unreachable, and its lease is revoked"},
     [HS_GUARD_BY_SILENCE] = {"silence", "is unreachable"},
 };
@@ -205,8 +205,8 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
     case HS_GUARD_NOTE_EMPTY:
         note_outage(p, a, HS_EVENTS_GUARD_EMPTY);
         about(p, HS_EVENTS_GUARD_EMPTY, &m, "known_ms=%" PRId64, a->after_ms);
-        hs_log(HS_LOG_WARNING,
-               "Guard: master %s restarted without its data, which a replica still has", m.address);
+        hs_log(HS_LOG_WARNING, "Guard: master %s restarted, and may lack data that a replica has",
+               m.address);
         break;
     case HS_GUARD_NOTE_BACK:
         note_outage(p, a, HS_EVENTS_GUARD_BACK);
