@@ -117,7 +117,9 @@ class TrueAnswers(ConsulCase):
         self.assertEqual(ctl(other, "drain").returncode, 0)
         self.becomes(lambda: answers(other, WEB), hosts(1))
         self.assertRegex(ctl(other, "services").stdout, r"reports a warning +reserve +disk\n")
-        self.assertIn("web fails its checks in 1 of 2", ctl(other, "status").stdout)
+        status = ctl(other, "status")
+        self.assertEqual(status.returncode, 1)
+        self.assertIn("web has no passing instance", status.stdout)
         self.becomes(lambda: node.api.health("web", "?passing"), {})
 
     def test_a_check_of_a_host_without_instances_is_listed(self):

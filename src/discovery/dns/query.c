@@ -52,7 +52,8 @@ static void follow_aliases(struct reply *r, const struct hs_published *view)
 /* True for a name that is not of a service. */
 static bool has_instances(const struct zone_entry *e)
 {
-    return e->query.service == NULL || hs_catalog_passing(e->query.service) > 0;
+    const struct hs_catalog_service *s = e->query.service;
+    return s == NULL || hs_catalog_passing(s) + s->warning_n > 0;
 }
 
 static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const union peer *from)

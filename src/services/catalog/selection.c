@@ -200,11 +200,12 @@ enum hs_instance_state hs_instance_state(const struct hs_catalog_service *servic
     return hs_selection_state(&s, in);
 }
 
+/* An instance with a warning never counts, because Consul's clients with `passing` do not get it.
+ */
 uint32_t hs_catalog_passing(const struct hs_catalog_service *service)
 {
     return service->ready_n + service->kept_n +
-           (catalog_lists_reserve(service) ? service->reserve_n : 0) +
-           (catalog_lists_warnings(service) ? service->warning_n : 0);
+           (catalog_lists_reserve(service) ? service->reserve_n : 0);
 }
 
 enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs_topo_node *n,

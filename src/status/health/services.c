@@ -15,8 +15,7 @@ static void add_service_down(struct assessment *a, const struct hs_catalog_servi
                      "the service %s has no passing instance (0 of %u)", s->name, s->instances.n);
 }
 
-/* A member that is down has its own problem, and a drain or maintenance is deliberate. A warning
- * counts only while the service depends on such instances. */
+/* A member that is down has its own problem, and a drain or maintenance is deliberate. */
 static void judge_instances(struct assessment *a, const struct hs_catalog_service *s)
 {
     char text[HS_HEALTH_TEXT_LEN], remedy[HS_HEALTH_REMEDY_LEN];
@@ -25,8 +24,6 @@ static void judge_instances(struct assessment *a, const struct hs_catalog_servic
 
     for (const struct hs_instance *in = s->instances.v; in < s->instances.v + s->instances.n; in++)
         if (in->standing == HS_STANDING_DAMPED ||
-            (in->standing == HS_STANDING_WARNING &&
-             hs_instance_state(s, in) == HS_INSTANCE_PASSING) ||
             (in->standing == HS_STANDING_FAILING && hs_services_is_critical(in->result)))
             health_group_add(&members, in->node);
     if (members.members_n == 0)

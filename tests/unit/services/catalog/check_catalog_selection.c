@@ -87,17 +87,17 @@ static const char *answer(const char *text, enum asked asked)
     else
         q.service = hs_catalog_find(t, "web");
     struct hs_selection s = hs_select(&q);
-    uint32_t listed_n = 0;
+    uint32_t passing_n = 0;
     snprintf(out, sizeof(out), "%s", text);
     for (uint32_t i = 0, at = 0; i < s.n; i++) {
         at += text[at] == ' ';
         out[at++] = "+k-"[hs_selection_rank(&s, &s.v[i])];
-        listed_n += out[at - 1] != '-';
+        passing_n += out[at - 1] != '-' && s.v[i].standing != HS_STANDING_WARNING;
         reasons[i] = hs_selection_reason(&s, &s.v[i]);
         ck_assert(hs_reason_is_listed(reasons[i]) == (out[at - 1] != '-'));
     }
     if (asked == ALL)
-        ck_assert_uint_eq(hs_catalog_passing(q.service), listed_n);
+        ck_assert_uint_eq(hs_catalog_passing(q.service), passing_n);
     hs_topo_destroy(t);
     return out;
 }
