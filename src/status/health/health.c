@@ -83,7 +83,8 @@ static void add_cluster_down(struct assessment *a)
             a, code, NULL,
             "Start the replica and its store. If its data is lost, forget that replica, or send "
             "HEARSAY RESTORE to this node",
-            "this master's store is empty, and a replica that may have the data has not answered");
+            "this master's store is empty, and a replica that may have the data has not answered "
+            "with its store's offset");
     else if (t->hold == HS_HOLD_COMPARING)
         health_add_cause(
             a, code, NULL, "The wait ends within a node timeout",
