@@ -138,12 +138,14 @@ class Inbox:
 class Link:
     """One connection to or from a node, read by a thread of its own."""
 
-    def __init__(self, sock, inbox=None, answer=None):
+    def __init__(self, sock, inbox=None, answer=None, lists=()):
         self.sock, self.inbox = sock, inbox or Inbox()
         self.answer = answer
         self.closed = threading.Event()
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sock.settimeout(None)
+        for links in lists:  # before a test can get a frame of this link
+            links.append(self)
         threading.Thread(target=self._read, daemon=True).start()
 
     @classmethod
@@ -253,8 +255,6 @@ class BusPeer:
         try:
             while True:
                 sock, _ = self.listener.accept()
-                link = Link(sock, self.inbox, self._answer)
-                self.accepted.append(link)
-                self.links.append(link)
+                Link(sock, self.inbox, self._answer, (self.accepted, self.links))
         except OSError:
             pass
