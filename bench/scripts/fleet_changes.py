@@ -61,7 +61,7 @@ class Checks(Members):
         return 1000 * sum(map(time.clock_gettime, clocks)) / self.n
 
     def cpu_us_per_change(self, rate: int, down: set[int]) -> float:
-        seconds = self.options.seconds
+        seconds = int(self.options.seconds)
         rested_at, rested_ms = time.monotonic(), self.used_ms()
         time.sleep(seconds / 2)
         began, began_ms = time.monotonic(), self.used_ms()

@@ -34,8 +34,12 @@ static bool is_routine(const struct look *k)
 /* These facts of the owner begin or end a condition at once. */
 static bool has_same_facts(const struct hs_published *a, const struct hs_published *b)
 {
+    const struct hs_troubles *x = &a->troubles, *y = &b->troubles;
+
     return a->conf_n == b->conf_n && strcmp(a->save_error, b->save_error) == 0 &&
-           memcmp(&a->troubles, &b->troubles, sizeof(a->troubles)) == 0;
+           x->publishers_wait == y->publishers_wait && x->subscribers_lag == y->subscribers_lag &&
+           x->peer_lags == y->peer_lags && x->is_unreached == y->is_unreached &&
+           x->denied_ms == y->denied_ms && x->limited_ms == y->limited_ms;
 }
 
 bool hs_events_take_routine(struct hs_events *w, const struct hs_published *p)

@@ -31,8 +31,8 @@ static void start_count(void)
 /* The third member's answer comes last, so the second member has time for its history. */
 START_TEST(an_ask_covers_the_members_that_are_ok_at_its_end)
 {
-    enum state first = _i % STATES, last = _i / STATES % STATES;
-    enum answer answer = _i / STATES / STATES % ANSWERS;
+    enum state first = (enum state)(_i % STATES), last = (enum state)(_i / STATES % STATES);
+    enum answer answer = (enum answer)(_i / STATES / STATES % ANSWERS);
     bool is_successor = _i / STATES / STATES / ANSWERS != 0;
     struct hs_ask_item item = confirmation(1, SECOND_N);
 
