@@ -97,6 +97,11 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id conn)
     return false;
 }
 
+bool hs_client_end_at_gap(struct hs_net *n, struct hs_conn_id conn)
+{
+    return hs_client_kill(n, conn);
+}
+
 uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id conn)
 {
     (void)n;
