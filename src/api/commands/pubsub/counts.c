@@ -1,7 +1,7 @@
 /* counts.c - PUBSUB NUMSUB for a whole fleet.
  *
  * A count takes a round trip through the fleet, and the connection's later commands wait for it. A
- * client that counts more often would fall behind for good, so pipelined counts share their asks:
+ * faster client would build an unbounded backlog, so pipelined counts share their asks:
  * - Consecutive commands go to the owner as one request.
  * - A result also answers the later counts of its channel that had arrived before it was requested.
  *   Socket.IO needs that, because it publishes between its counts. Such recent counts end with a
