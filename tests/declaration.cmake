@@ -112,7 +112,7 @@ function(refuse_stray_tests directory)
   list(REMOVE_ITEM paths ${declared})
   list(FILTER paths EXCLUDE REGEX "/sim/(long/)?[^/]*\\.scn$") # a scenario has no declaration
   foreach(path ${paths})
-    file(STRINGS ${path} lines REGEX "^((#|/\\*) test: |START_TEST)")
+    file(STRINGS ${path} lines REGEX "^((#|/\\*) test: |TEST\\()")
     if(lines OR path MATCHES "/test[-_][^/]*$|\\.scn$")
       message(FATAL_ERROR "${path} would run nowhere; docs/internals/testing.md has the file names")
     endif()

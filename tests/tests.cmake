@@ -42,15 +42,14 @@ endfunction()
 
 function(test_with_own_program path suite)
   get_filename_component(name ${path} NAME_WE)
-  c_program(${name} ${path})
+  c_program(${name} ${path} $<TARGET_OBJECTS:test_main>)
   hs_test(${name} ${suite} FILE ${path} COMMAND ${emulator} $<TARGET_FILE:${name}> NEEDS ${name})
 endfunction()
 
 function(test_in_shared_program path program)
   get_filename_component(name ${path} NAME_WE)
   if(NOT TARGET ${program})
-    c_program(${program} $<TARGET_OBJECTS:unit_main>)
-    target_compile_definitions(${program} PRIVATE HS_SHARED_PROGRAM)
+    c_program(${program} $<TARGET_OBJECTS:test_main>)
   endif()
   target_sources(${program} PRIVATE ${path})
   hs_test(${name} unit FILE ${path} COMMAND ${emulator} $<TARGET_FILE:${program}> ${name}.c
@@ -64,7 +63,7 @@ string(JOIN | replacing_headers commands_fake counted_heap owner_core owner_worl
 set(replacing_tests check_conf_rewrite check_dns_query check_store_memory check_store_start)
 set(tests_run_by_name check_core_prefilter_table check_events_table check_guard_days
                       check_guard_holds check_guard_leases_random)
-add_library(unit_main OBJECT tests/support/unit_main.c)
+add_library(test_main OBJECT tests/support/hs_test.c)
 
 # tests/unit mirrors src. A file check_MODULE_WHAT.c links its module and may include the module's
 # private headers. The files MODULE_WHAT.c in the module's test directory are shared helpers.

@@ -141,21 +141,17 @@ class Dev(unittest.TestCase):
             self.assertIn(f"{name} would run nowhere", " ".join(self.dev("test").stderr.split()))
             (self.root / "tests/sub" / name).unlink()
 
-    def test_a_c_test_fails_if_a_tcase_is_in_no_suite(self):
-        for more, status in ("", 0), ('tcase_create("b");', 1):
-            subprocess.run(["cc", f"-I{lib.ROOT}/tests/support", "-xc", "-", "-o", self.root / "t",
-                            "-lcheck", "-lsubunit", "-lm"], check=True, text=True, input=f"""
-                #include "hs_test.h"
-                START_TEST(a) {{}} END_TEST
-                int main(void) {{
-                    Suite *s = suite_create("s");
-                    TCase *t = tcase_create("a"); {more}
-                    tcase_add_test(t, a);
-                    suite_add_tcase(s, t);
-                    return hs_test_main(s);
-                }}""")
+    def test_a_c_test_runs_each_case_that_it_defines(self):
+        for cases, status in (("TEST(a) {}", 0), ("TEST(a) {} TEST(b) { ck_abort(); }", 1),
+                              ("TEST(a, .loops = 3) { ck_assert(_i < 2); }", 1),
+                              ("TEST(a, .from = 1, .loops = 2) { ck_assert(_i == 1); }", 0),
+                              ("TEST(a, .signal = 6) {}", 1), ("FIXTURE(.setup = NULL);", 1)):
+            support = lib.ROOT / "tests/support"
+            subprocess.run(["cc", f"-I{support}", support / "hs_test.c", "-xc", "-", "-o",
+                            self.root / "t", "-lcheck", "-lsubunit", "-lm"], check=True, text=True,
+                           input=f'#include "hs_test.h"\n{cases}')
             self.assertEqual(subprocess.run([self.root / "t"], capture_output=True).returncode,
-                             status)
+                             status, cases)
 
     def test_no_waiting_test_runs_beside_one_that_runs_alone(self):
         test = 'hs_test({} x AS "group={} jobs=quick" COMMAND flock -n {} lock sleep 0.2)\n'

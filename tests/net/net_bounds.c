@@ -21,7 +21,7 @@ static int connect_and_wait(void)
     return fd;
 }
 
-START_TEST(garbage_is_counted_and_its_link_closed)
+TEST(garbage_is_counted_and_its_link_closed)
 {
     static const struct {
         const char *bytes, *counter;
@@ -45,9 +45,8 @@ START_TEST(garbage_is_counted_and_its_link_closed)
     ck_assert_uint_eq(seen.frames_n, 0);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_frame_that_is_only_wrong_inside_is_dropped_and_the_link_kept)
+TEST(a_frame_that_is_only_wrong_inside_is_dropped_and_the_link_kept)
 {
     hs_log_set_level(HS_LOG_NOTHING);
     start();
@@ -63,9 +62,8 @@ START_TEST(a_frame_that_is_only_wrong_inside_is_dropped_and_the_link_kept)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_crowd_of_silent_or_dribbling_peers_keep_nobody_out)
+TEST(a_crowd_of_silent_or_dribbling_peers_keep_nobody_out)
 {
     enum { CROWD_N = 400 };
     static int crowd[CROWD_N];
@@ -95,9 +93,8 @@ START_TEST(a_crowd_of_silent_or_dribbling_peers_keep_nobody_out)
     close(good);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_frame_that_takes_too_long_closes_its_link)
+TEST(a_frame_that_takes_too_long_closes_its_link)
 {
     net_conf.tune.stall_timeout_ms = 50;
     start();
@@ -116,9 +113,8 @@ START_TEST(a_frame_that_takes_too_long_closes_its_link)
     close(idle);
     fix_stop();
 }
-END_TEST
 
-START_TEST(unfinished_frames_cannot_take_all_memory_for_ever)
+TEST(unfinished_frames_cannot_take_all_memory_for_ever)
 {
     enum { HOLDERS_N = 12, LEN = 60000 };
     int holders[HOLDERS_N];
@@ -140,9 +136,8 @@ START_TEST(unfinished_frames_cannot_take_all_memory_for_ever)
     close(good);
     fix_stop();
 }
-END_TEST
 
-START_TEST(without_descriptors_accepting_pauses_and_goes_on_later)
+TEST(without_descriptors_accepting_pauses_and_goes_on_later)
 {
     enum { FDS_MAX = 64 };
     struct rlimit limit = {.rlim_cur = FDS_MAX, .rlim_max = FDS_MAX};
@@ -171,7 +166,6 @@ START_TEST(without_descriptors_accepting_pauses_and_goes_on_later)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 /* Sends to a peer that reads nothing until the link ends; the other one goes on. */
 static void cut_a_slow_reader(const char *counter)
@@ -210,17 +204,16 @@ static void cut_a_slow_reader(const char *counter)
     close(good);
 }
 
-START_TEST(a_reader_slower_than_its_queue_is_cut_and_others_are_not)
+TEST(a_reader_slower_than_its_queue_is_cut_and_others_are_not)
 {
     net_conf.tune.sendbuf_limit = 4 << 20;
     start();
     cut_a_slow_reader("links_over_limit");
     fix_stop();
 }
-END_TEST
 
 /* A socket takes such messages at once, so nothing waits when stock servers look. */
-START_TEST(messages_longer_than_the_limit_do_not_cut_a_link_that_takes_them)
+TEST(messages_longer_than_the_limit_do_not_cut_a_link_that_takes_them)
 {
     net_conf.tune.sendbuf_limit = 1000;
     start();
@@ -236,9 +229,8 @@ START_TEST(messages_longer_than_the_limit_do_not_cut_a_link_that_takes_them)
     close(good);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_limit_set_while_reactors_run_holds)
+TEST(a_limit_set_while_reactors_run_holds)
 {
     start();
     struct hs_net_tune tune = net_conf.tune;
@@ -247,16 +239,14 @@ START_TEST(a_limit_set_while_reactors_run_holds)
     cut_a_slow_reader("links_over_limit");
     fix_stop();
 }
-END_TEST
 
-START_TEST(too_many_entries_on_one_link_cut_it)
+TEST(too_many_entries_on_one_link_cut_it)
 {
     net_conf.send_pending_max = 10;
     start();
     cut_a_slow_reader("links_over_limit");
     fix_stop();
 }
-END_TEST
 
 /* Half a megabyte each, to the connection that came last. */
 static void send_chunks(uint32_t n)
@@ -273,7 +263,7 @@ static void send_chunks(uint32_t n)
     }
 }
 
-START_TEST(too_much_pubsub_is_dropped_and_its_link_lives)
+TEST(too_much_pubsub_is_dropped_and_its_link_lives)
 {
     net_conf.pubsub_pending_max = 10;
     start();
@@ -285,9 +275,8 @@ START_TEST(too_much_pubsub_is_dropped_and_its_link_lives)
     close(slow);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_reader_that_takes_nothing_is_cut_as_stalled)
+TEST(a_reader_that_takes_nothing_is_cut_as_stalled)
 {
     net_conf.tune.stall_timeout_ms = 200;
     start();
@@ -299,9 +288,8 @@ START_TEST(a_reader_that_takes_nothing_is_cut_as_stalled)
     close(slow);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_slow_but_moving_reader_is_not_stalled)
+TEST(a_slow_but_moving_reader_is_not_stalled)
 {
     net_conf.tune.stall_timeout_ms = 2000;
     start();
@@ -324,9 +312,8 @@ START_TEST(a_slow_but_moving_reader_is_not_stalled)
     close(slow);
     fix_stop();
 }
-END_TEST
 
-START_TEST(an_address_has_its_share_of_bus_links_and_no_more)
+TEST(an_address_has_its_share_of_bus_links_and_no_more)
 {
     enum { SHARE = 3 };
     int held[SHARE];
@@ -357,9 +344,8 @@ START_TEST(an_address_has_its_share_of_bus_links_and_no_more)
         close(held[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_peer_that_is_gone_before_it_is_looked_at_is_counted_and_not_told)
+TEST(a_peer_that_is_gone_before_it_is_looked_at_is_counted_and_not_told)
 {
     fix_create();
     for (int i = 0; i < 3; i++)
@@ -370,30 +356,5 @@ START_TEST(a_peer_that_is_gone_before_it_is_looked_at_is_counted_and_not_told)
     ck_assert_uint_eq(fix_count("conns_refused"), 0);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net bounds");
-    TCase *tc = tcase_create("bounds");
-
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, garbage_is_counted_and_its_link_closed);
-    tcase_add_test(tc, a_frame_that_is_only_wrong_inside_is_dropped_and_the_link_kept);
-    tcase_add_test(tc, a_crowd_of_silent_or_dribbling_peers_keep_nobody_out);
-    tcase_add_test(tc, a_frame_that_takes_too_long_closes_its_link);
-    tcase_add_test(tc, unfinished_frames_cannot_take_all_memory_for_ever);
-    tcase_add_test(tc, without_descriptors_accepting_pauses_and_goes_on_later);
-    tcase_add_test(tc, a_reader_slower_than_its_queue_is_cut_and_others_are_not);
-    tcase_add_test(tc, a_limit_set_while_reactors_run_holds);
-    tcase_add_test(tc, messages_longer_than_the_limit_do_not_cut_a_link_that_takes_them);
-    tcase_add_test(tc, too_many_entries_on_one_link_cut_it);
-    tcase_add_test(tc, too_much_pubsub_is_dropped_and_its_link_lives);
-    tcase_add_test(tc, a_reader_that_takes_nothing_is_cut_as_stalled);
-    tcase_add_test(tc, a_slow_but_moving_reader_is_not_stalled);
-    tcase_add_test(tc, an_address_has_its_share_of_bus_links_and_no_more);
-    tcase_add_test(tc, a_peer_that_is_gone_before_it_is_looked_at_is_counted_and_not_told);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

@@ -20,7 +20,7 @@ static void watch_turn(void *ctx, uint32_t reactor)
     fix_hold_up(ctx, reactor);
 }
 
-START_TEST(a_control_message_leaves_before_a_broadcast_that_was_queued_first)
+TEST(a_control_message_leaves_before_a_broadcast_that_was_queued_first)
 {
     static uint8_t bytes[ENTRY];
     struct hs_conn_id links[LINKS];
@@ -50,7 +50,6 @@ START_TEST(a_control_message_leaves_before_a_broadcast_that_was_queued_first)
     ck_assert_uint_eq(first_bytes % ENTRY, CONTROL);
     ck_assert_uint_le(turn_bytes_max, TURN_MAX);
 }
-END_TEST
 
 static bool deliver_quickly(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
                             int32_t *steps_n)
@@ -69,7 +68,7 @@ static bool deliver_slowly(void *ctx, uint32_t reactor, struct hs_delivery *seri
     return deliver_quickly(ctx, reactor, series, n, steps_n);
 }
 
-START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisecond)
+TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisecond)
 {
     enum { N = 250 };
     uint8_t got[N];
@@ -94,9 +93,8 @@ START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisec
     fix_stop();
     ck_assert_uint_le(turn_delivered_max, 5);
 }
-END_TEST
 
-START_TEST(an_iteration_delivers_one_portion_of_100_kib)
+TEST(an_iteration_delivers_one_portion_of_100_kib)
 {
     enum { N = 30, BODY = 10 * 1024 };
     static uint8_t got[N * BODY];
@@ -117,18 +115,5 @@ START_TEST(an_iteration_delivers_one_portion_of_100_kib)
     fix_stop();
     ck_assert_uint_eq(turn_delivered_max, 10);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net bulk");
-    TCase *tc = tcase_create("bulk");
-
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_control_message_leaves_before_a_broadcast_that_was_queued_first);
-    tcase_add_test(tc, messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisecond);
-    tcase_add_test(tc, an_iteration_delivers_one_portion_of_100_kib);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

@@ -85,7 +85,7 @@ static int read_number(int fd)
     return atoi(text);
 }
 
-START_TEST(a_crowd_with_much_to_do_keeps_nobody_waiting)
+TEST(a_crowd_with_much_to_do_keeps_nobody_waiting)
 {
     enum { WORKS = 5, MORE_THAN_A_BUFFER = 20000 };
     static char empty_lines[MORE_THAN_A_BUFFER + 1];
@@ -114,9 +114,8 @@ START_TEST(a_crowd_with_much_to_do_keeps_nobody_waiting)
     close(quiet);
     stop();
 }
-END_TEST
 
-START_TEST(everybody_has_a_turn_before_anybody_has_two)
+TEST(everybody_has_a_turn_before_anybody_has_two)
 {
     enum { BUSY = 12, WORKS = 20 };
     int busy[BUSY];
@@ -139,9 +138,8 @@ START_TEST(everybody_has_a_turn_before_anybody_has_two)
     }
     stop();
 }
-END_TEST
 
-START_TEST(what_is_sent_meanwhile_is_answered_in_order_also_after_the_end)
+TEST(what_is_sent_meanwhile_is_answered_in_order_also_after_the_end)
 {
     enum { LINES = 100 };
     char line[32];
@@ -160,9 +158,8 @@ START_TEST(what_is_sent_meanwhile_is_answered_in_order_also_after_the_end)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(a_client_that_is_behind_is_read_no_further)
+TEST(a_client_that_is_behind_is_read_no_further)
 {
     enum { WORKS = 200, FLOOD = 1 << 20, READ_MAX = 5 * 64 * 1024 }; /* one receive */
     static char flood[FLOOD];
@@ -189,9 +186,8 @@ START_TEST(a_client_that_is_behind_is_read_no_further)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(nothing_is_pushed_into_a_reply_that_takes_several_turns)
+TEST(nothing_is_pushed_into_a_reply_that_takes_several_turns)
 {
     start();
     int reader = client(), teller = client(); /* who connected first is told */
@@ -204,9 +200,8 @@ START_TEST(nothing_is_pushed_into_a_reply_that_takes_several_turns)
     close(teller);
     stop();
 }
-END_TEST
 
-START_TEST(who_waits_for_its_turn_is_not_idle)
+TEST(who_waits_for_its_turn_is_not_idle)
 {
     enum { BUSY = 40, LIMIT_S = 3 };
     int busy[BUSY];
@@ -230,9 +225,8 @@ START_TEST(who_waits_for_its_turn_is_not_idle)
     }
     stop();
 }
-END_TEST
 
-START_TEST(who_waits_for_its_turn_can_be_closed)
+TEST(who_waits_for_its_turn_can_be_closed)
 {
     start();
     int leaves = client(), killed = client(), stopped = client();
@@ -251,10 +245,9 @@ START_TEST(who_waits_for_its_turn_can_be_closed)
     close(killed);
     close(stopped);
 }
-END_TEST
 
 /* Each packet takes a receive buffer; there are 64 for all clients of a reactor. */
-START_TEST(who_sends_on_while_its_request_is_out_keeps_nobody_from_being_served)
+TEST(who_sends_on_while_its_request_is_out_keeps_nobody_from_being_served)
 {
     enum { PACKETS_N = 100 };
     static const char LINE[] = "echo more\n";
@@ -279,22 +272,5 @@ START_TEST(who_sends_on_while_its_request_is_out_keeps_nobody_from_being_served)
     close(other);
     stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net busy");
-    TCase *tc = tcase_create("busy");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_crowd_with_much_to_do_keeps_nobody_waiting);
-    tcase_add_test(tc, everybody_has_a_turn_before_anybody_has_two);
-    tcase_add_test(tc, what_is_sent_meanwhile_is_answered_in_order_also_after_the_end);
-    tcase_add_test(tc, a_client_that_is_behind_is_read_no_further);
-    tcase_add_test(tc, nothing_is_pushed_into_a_reply_that_takes_several_turns);
-    tcase_add_test(tc, who_waits_for_its_turn_is_not_idle);
-    tcase_add_test(tc, who_waits_for_its_turn_can_be_closed);
-    tcase_add_test(tc, who_sends_on_while_its_request_is_out_keeps_nobody_from_being_served);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

@@ -34,7 +34,7 @@ static void expect_end(int fd)
     close(fd);
 }
 
-START_TEST(lines_are_answered_in_order_and_pipelined)
+TEST(lines_are_answered_in_order_and_pipelined)
 {
     start();
     int fd = peer_connect(client_port);
@@ -47,9 +47,8 @@ START_TEST(lines_are_answered_in_order_and_pipelined)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(a_request_holds_what_follows_until_it_is_answered)
+TEST(a_request_holds_what_follows_until_it_is_answered)
 {
     start();
     answer_at_once = false;
@@ -69,10 +68,9 @@ START_TEST(a_request_holds_what_follows_until_it_is_answered)
     close(fd);
     stop();
 }
-END_TEST
 
 /* Or else EXEC's array could hold a push in the place of an element. */
-START_TEST(what_is_pushed_during_a_request_comes_behind_the_whole_reply)
+TEST(what_is_pushed_during_a_request_comes_behind_the_whole_reply)
 {
     start();
     answer_at_once = false;
@@ -100,9 +98,8 @@ START_TEST(what_is_pushed_during_a_request_comes_behind_the_whole_reply)
     close(teller);
     stop();
 }
-END_TEST
 
-START_TEST(clients_over_ipv6_are_known_as_such)
+TEST(clients_over_ipv6_are_known_as_such)
 {
     struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
 
@@ -118,9 +115,8 @@ START_TEST(clients_over_ipv6_are_known_as_such)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(many_requests_in_one_pipeline_are_all_answered)
+TEST(many_requests_in_one_pipeline_are_all_answered)
 {
     start();
     int fd = peer_connect(client_port);
@@ -131,9 +127,8 @@ START_TEST(many_requests_in_one_pipeline_are_all_answered)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(commands_behind_a_request_still_run_after_a_reset)
+TEST(commands_behind_a_request_still_run_after_a_reset)
 {
     start();
     answer_at_once = false;
@@ -146,9 +141,8 @@ START_TEST(commands_behind_a_request_still_run_after_a_reset)
     ck_assert_int_eq(atomic_load(&worked_n), 1);
     stop();
 }
-END_TEST
 
-START_TEST(a_closing_verdict_sends_what_is_queued_first)
+TEST(a_closing_verdict_sends_what_is_queued_first)
 {
     start();
     int fd = peer_connect(client_port);
@@ -160,9 +154,8 @@ START_TEST(a_closing_verdict_sends_what_is_queued_first)
     expect_end(fd);
     stop();
 }
-END_TEST
 
-START_TEST(replies_to_a_client_that_closed_its_side_still_reach_it)
+TEST(replies_to_a_client_that_closed_its_side_still_reach_it)
 {
     start();
     int fd = peer_connect(client_port);
@@ -172,9 +165,8 @@ START_TEST(replies_to_a_client_that_closed_its_side_still_reach_it)
     expect_end(fd);
     stop();
 }
-END_TEST
 
-START_TEST(replies_past_the_limit_close_the_client)
+TEST(replies_past_the_limit_close_the_client)
 {
     net_conf.client_outbuf_max = 10000;
     start();
@@ -189,9 +181,8 @@ START_TEST(replies_past_the_limit_close_the_client)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(a_client_may_read_later_than_links_may_stall_within_its_limit)
+TEST(a_client_may_read_later_than_links_may_stall_within_its_limit)
 {
     enum { REPLY_LEN = 8000000 }; /* more than sockets hold */
     static char part[1 << 16];
@@ -223,9 +214,8 @@ START_TEST(a_client_may_read_later_than_links_may_stall_within_its_limit)
     close(fd);
     stop();
 }
-END_TEST
 
-START_TEST(one_client_can_be_told_something_by_another_and_kill_itself)
+TEST(one_client_can_be_told_something_by_another_and_kill_itself)
 {
     start();
     int first = peer_connect(client_port);
@@ -238,7 +228,6 @@ START_TEST(one_client_can_be_told_something_by_another_and_kill_itself)
     close(first);
     stop();
 }
-END_TEST
 
 enum { NOTHING, A_TURN, A_KILL };
 static _Atomic int wanted;
@@ -251,7 +240,7 @@ static void do_wanted(void *ctx, uint32_t reactor)
         hs_client_kill(net, first_id);
 }
 
-START_TEST(another_thread_wakes_a_sleeping_reactor_for_a_turn)
+TEST(another_thread_wakes_a_sleeping_reactor_for_a_turn)
 {
     enum { TURNS = 10, OWN_ACCORD_MS = 1000 };
     int64_t took_ms = 0;
@@ -273,9 +262,8 @@ START_TEST(another_thread_wakes_a_sleeping_reactor_for_a_turn)
     ck_assert_int_lt(took_ms, TURNS * OWN_ACCORD_MS / 2); /* of all, as one may be late */
     stop();
 }
-END_TEST
 
-START_TEST(an_address_has_its_share_of_clients_and_no_more)
+TEST(an_address_has_its_share_of_clients_and_no_more)
 {
     int fds[3];
 
@@ -308,9 +296,8 @@ START_TEST(an_address_has_its_share_of_clients_and_no_more)
         close(fds[i]);
     stop();
 }
-END_TEST
 
-START_TEST(an_idle_client_is_closed_and_a_busy_one_is_not)
+TEST(an_idle_client_is_closed_and_a_busy_one_is_not)
 {
     net_conf.tune.client_timeout_s = 3;
     start();
@@ -325,9 +312,8 @@ START_TEST(an_idle_client_is_closed_and_a_busy_one_is_not)
     close(busy);
     stop();
 }
-END_TEST
 
-START_TEST(a_unix_socket_is_known_as_one_and_a_session_may_be_refused)
+TEST(a_unix_socket_is_known_as_one_and_a_session_may_be_refused)
 {
     struct sockaddr_un a = {.sun_family = AF_UNIX};
     struct stat st;
@@ -345,9 +331,8 @@ START_TEST(a_unix_socket_is_known_as_one_and_a_session_may_be_refused)
     stop();
     unlink(a.sun_path);
 }
-END_TEST
 
-START_TEST(what_the_kernel_offers_is_said_in_a_sentence)
+TEST(what_the_kernel_offers_is_said_in_a_sentence)
 {
     char why[256];
     int err = hs_net_probe(why, sizeof(why), &(const char *){NULL});
@@ -355,9 +340,8 @@ START_TEST(what_the_kernel_offers_is_said_in_a_sentence)
     ck_assert(err == 0 || err == -EPERM || err == -ENOSYS || err == -EINVAL); /* hidden, or old */
     ck_assert_uint_gt(strlen(why), 10);
 }
-END_TEST
 
-START_TEST(a_stop_lets_queued_replies_leave)
+TEST(a_stop_lets_queued_replies_leave)
 {
     start();
     int fd = peer_connect(client_port);
@@ -369,32 +353,5 @@ START_TEST(a_stop_lets_queued_replies_leave)
     expect_end(fd);
     stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net clients");
-    TCase *tc = tcase_create("clients");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, lines_are_answered_in_order_and_pipelined);
-    tcase_add_test(tc, a_request_holds_what_follows_until_it_is_answered);
-    tcase_add_test(tc, what_is_pushed_during_a_request_comes_behind_the_whole_reply);
-    tcase_add_test(tc, clients_over_ipv6_are_known_as_such);
-    tcase_add_test(tc, many_requests_in_one_pipeline_are_all_answered);
-    tcase_add_test(tc, commands_behind_a_request_still_run_after_a_reset);
-    tcase_add_test(tc, a_closing_verdict_sends_what_is_queued_first);
-    tcase_add_test(tc, replies_to_a_client_that_closed_its_side_still_reach_it);
-    tcase_add_test(tc, replies_past_the_limit_close_the_client);
-    tcase_add_test(tc, a_client_may_read_later_than_links_may_stall_within_its_limit);
-    tcase_add_test(tc, one_client_can_be_told_something_by_another_and_kill_itself);
-    tcase_add_test(tc, another_thread_wakes_a_sleeping_reactor_for_a_turn);
-    tcase_add_test(tc, an_address_has_its_share_of_clients_and_no_more);
-    tcase_add_test(tc, an_idle_client_is_closed_and_a_busy_one_is_not);
-    tcase_add_test(tc, a_unix_socket_is_known_as_one_and_a_session_may_be_refused);
-    tcase_add_test(tc, what_the_kernel_offers_is_said_in_a_sentence);
-    tcase_add_test(tc, a_stop_lets_queued_replies_leave);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .timeout_s = 120);

@@ -22,7 +22,7 @@ static uint32_t log_has(const char *path, const char *text)
     return n;
 }
 
-START_TEST(the_log_says_once_per_peer_and_reason_what_is_dropped)
+TEST(the_log_says_once_per_peer_and_reason_what_is_dropped)
 {
     char path[] = "/tmp/hs-dropped-XXXXXX";
 
@@ -56,16 +56,5 @@ START_TEST(the_log_says_once_per_peer_and_reason_what_is_dropped)
     hs_log_open("");
     unlink(path);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net dropped");
-    TCase *tc = tcase_create("log");
-
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, the_log_says_once_per_peer_and_reason_what_is_dropped);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

@@ -58,7 +58,7 @@ static void read_echo(int fd, const uint8_t *expected, uint32_t len)
     ck_assert_mem_eq(answer, expected, len);
 }
 
-START_TEST(frames_of_all_sizes_come_back)
+TEST(frames_of_all_sizes_come_back)
 {
     static const uint32_t LENS[] = {32,   33,    64,    2256,  4031,  4032,
                                     4033, 16384, 16385, 65000, 300000};
@@ -75,9 +75,8 @@ START_TEST(frames_of_all_sizes_come_back)
     ck_assert_int_eq(seen.last_number, 0);
     ck_assert_uint_eq(fix_count("frames"), sizeof(LENS) / sizeof(LENS[0]));
 }
-END_TEST
 
-START_TEST(a_frame_larger_than_every_socket_buffer_comes_back)
+TEST(a_frame_larger_than_every_socket_buffer_comes_back)
 {
     pthread_t writer;
     int fd = connect_and_wait();
@@ -89,9 +88,8 @@ START_TEST(a_frame_larger_than_every_socket_buffer_comes_back)
     pthread_join(writer, NULL);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_frame_may_be_split_at_every_byte)
+TEST(a_frame_may_be_split_at_every_byte)
 {
     enum { LEN = 100 };
     int fd = connect_and_wait();
@@ -107,7 +105,6 @@ START_TEST(a_frame_may_be_split_at_every_byte)
     }
     close(fd);
 }
-END_TEST
 
 static uint32_t next_len;
 
@@ -117,7 +114,7 @@ static void expect_next(struct hs_in *in)
     fix_give_back(in);
 }
 
-START_TEST(many_frames_in_one_segment_keep_their_order)
+TEST(many_frames_in_one_segment_keep_their_order)
 {
     enum { FIRST = 32, LAST = 600 };
     uint32_t n = 0;
@@ -131,7 +128,6 @@ START_TEST(many_frames_in_one_segment_keep_their_order)
     FIX_UNTIL(next_len == LAST + 1);
     close(fd);
 }
-END_TEST
 
 enum { CROWD_N = 16, CONTROL_SEED = 1000 };
 
@@ -150,7 +146,7 @@ static bool read_is(int fd, uint32_t seed, bool fresh)
     return memcmp(answer, frame, BIG) == 0;
 }
 
-START_TEST(control_goes_first_and_frames_do_not_mix)
+TEST(control_goes_first_and_frames_do_not_mix)
 {
     int fd = connect_and_wait();
     uint32_t plain_n = 0, control_n = 0, plain_before = 0;
@@ -173,10 +169,9 @@ START_TEST(control_goes_first_and_frames_do_not_mix)
     ck_assert_uint_lt(plain_before, CROWD_N / 2); /* control overtook those that waited */
     close(fd);
 }
-END_TEST
 
 /* They are more than the socket takes, so sends end in the middle of pieces. */
-START_TEST(outlines_arrive_whole_and_in_order)
+TEST(outlines_arrive_whole_and_in_order)
 {
     enum { ROUNDS = 16 };
     int fd = connect_and_wait();
@@ -189,21 +184,5 @@ START_TEST(outlines_arrive_whole_and_in_order)
         ck_assert(read_is(fd, i, true));
     close(fd);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net echo");
-    TCase *tc = tcase_create("echo");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, frames_of_all_sizes_come_back);
-    tcase_add_test(tc, a_frame_larger_than_every_socket_buffer_comes_back);
-    tcase_add_test(tc, a_frame_may_be_split_at_every_byte);
-    tcase_add_test(tc, many_frames_in_one_segment_keep_their_order);
-    tcase_add_test(tc, control_goes_first_and_frames_do_not_mix);
-    tcase_add_test(tc, outlines_arrive_whole_and_in_order);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

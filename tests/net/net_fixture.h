@@ -27,7 +27,6 @@
 #include <unistd.h>
 
 enum { FIX_REACTORS_MAX = 4, FIX_CHUNKS_N = 64, FIX_CHUNK_SIZE = 1 << 20, FIX_WAIT_MS = 30000 };
-enum { FIX_SKIPPED = 77 }; /* what a program that is about io_uring returns without one */
 
 static struct hs_net *net;
 static struct hs_wake owner_wake;
@@ -65,10 +64,10 @@ static inline bool fix_has_uring(void)
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
-static inline int fix_skip_without_uring(void)
+static inline void fix_skip_without_uring(void)
 {
-    puts("skipped: needs io_uring");
-    return FIX_SKIPPED;
+    if (!fix_has_uring())
+        hs_test_skip_file("needs io_uring");
 }
 
 /* Reactors use what HS_IO_BACKEND says, or io_uring if there is one. */

@@ -115,24 +115,22 @@ static void flood(void)
     ck_assert_uint_eq(seen.down_n, PEERS_N);
 }
 
-START_TEST(sixty_four_flooding_peers_arrive_byte_for_byte)
+TEST(sixty_four_flooding_peers_arrive_byte_for_byte)
 {
     fix_conf();
     work_us = 0;
     flood();
 }
-END_TEST
 
-START_TEST(two_reactors_share_the_owner)
+TEST(two_reactors_share_the_owner)
 {
     fix_conf();
     net_conf.reactors = 2;
     work_us = 0;
     flood();
 }
-END_TEST
 
-START_TEST(the_links_of_one_address_are_spread_over_the_reactors)
+TEST(the_links_of_one_address_are_spread_over_the_reactors)
 {
     enum { LINKS = 6 };
     int fds[LINKS];
@@ -152,9 +150,8 @@ START_TEST(the_links_of_one_address_are_spread_over_the_reactors)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_slow_owner_with_little_frame_memory_parks_the_peers_and_loses_nothing)
+TEST(a_slow_owner_with_little_frame_memory_parks_the_peers_and_loses_nothing)
 {
     fix_conf();
     net_conf.frame_max = 16000;
@@ -164,18 +161,5 @@ START_TEST(a_slow_owner_with_little_frame_memory_parks_the_peers_and_loses_nothi
     parks = true;
     flood();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net flood");
-    TCase *tc = tcase_create("flood");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, sixty_four_flooding_peers_arrive_byte_for_byte);
-    tcase_add_test(tc, two_reactors_share_the_owner);
-    tcase_add_test(tc, the_links_of_one_address_are_spread_over_the_reactors);
-    tcase_add_test(tc, a_slow_owner_with_little_frame_memory_parks_the_peers_and_loses_nothing);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

@@ -60,23 +60,21 @@ static void stall_on(const char *request)
     outlast_timeout();
 }
 
-START_TEST(a_reply_in_the_node_outlives_the_timeout)
+TEST(a_reply_in_the_node_outlives_the_timeout)
 {
     stall_on("big 900000\n");
     ck_assert(peer_read(slow, buf, REPLY_BYTES));
     ck_assert_int_eq(recv(slow, buf, 1, 0), 0);
 }
-END_TEST
 
-START_TEST(a_reply_in_the_socket_outlives_the_timeout)
+TEST(a_reply_in_the_socket_outlives_the_timeout)
 {
     stall_on("big 160000\n");
     ck_assert(peer_read(slow, buf, 160000));
     ck_assert_int_eq(recv(slow, buf, 1, 0), 0);
 }
-END_TEST
 
-START_TEST(a_client_is_closed_five_minutes_after_its_last_progress)
+TEST(a_client_is_closed_five_minutes_after_its_last_progress)
 {
     stall_on("big 900000\n");
     skipped_s += 200;
@@ -90,9 +88,8 @@ START_TEST(a_client_is_closed_five_minutes_after_its_last_progress)
     outlast_timeout();
     ck_assert_uint_eq(fix_count("clients_idle"), 6);
 }
-END_TEST
 
-START_TEST(a_full_node_grants_no_further_time)
+TEST(a_full_node_grants_no_further_time)
 {
     stall_on("big 900000\n");
     ck_assert_uint_eq(fix_count("clients_idle"), 1);
@@ -100,19 +97,5 @@ START_TEST(a_full_node_grants_no_further_time)
     hs_net_tune(net, &net_conf.tune);
     FIX_UNTIL(fix_count("clients_idle") == 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net idle");
-    TCase *tc = tcase_create("idle");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_reply_in_the_node_outlives_the_timeout);
-    tcase_add_test(tc, a_reply_in_the_socket_outlives_the_timeout);
-    tcase_add_test(tc, a_client_is_closed_five_minutes_after_its_last_progress);
-    tcase_add_test(tc, a_full_node_grants_no_further_time);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

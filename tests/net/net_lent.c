@@ -33,7 +33,7 @@ static void keep(struct hs_in *in)
 
 /* Each frame would occupy a nearly empty buffer, so from some point on frames are copied out.
  * No frame is overwritten, and another connection finds buffers at once. */
-START_TEST(small_frames_that_the_owner_keeps_leave_buffers_to_others)
+TEST(small_frames_that_the_owner_keeps_leave_buffers_to_others)
 {
     static uint8_t expected[KEPT_LEN];
 
@@ -69,7 +69,6 @@ START_TEST(small_frames_that_the_owner_keeps_leave_buffers_to_others)
     close(other);
     fix_stop();
 }
-END_TEST
 
 enum { FULL_LEN = 40000, BUFFERS_N = 64 };
 static uint8_t full[FULL_LEN];
@@ -109,7 +108,7 @@ static void lend_all_buffers(int fd)
 }
 
 /* A copy would only move the backlog from the socket into our memory. */
-START_TEST(frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner)
+TEST(frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner)
 {
     net_ops.turn = fix_hold_up;
     start();
@@ -127,10 +126,9 @@ START_TEST(frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner)
     fix_stop();
     net_ops.turn = NULL;
 }
-END_TEST
 
 /* The time limit for an unfinished frame is meant for slow peers, not for a slow owner. */
-START_TEST(a_link_that_waits_for_a_buffer_is_not_closed_as_slow)
+TEST(a_link_that_waits_for_a_buffer_is_not_closed_as_slow)
 {
     net_ops.turn = fix_hold_up;
     start();
@@ -155,10 +153,9 @@ START_TEST(a_link_that_waits_for_a_buffer_is_not_closed_as_slow)
     fix_stop();
     net_ops.turn = NULL;
 }
-END_TEST
 
 /* On one connection, and with its end while frames of it are still read. */
-START_TEST(a_frame_outlives_the_connection_it_came_on)
+TEST(a_frame_outlives_the_connection_it_came_on)
 {
     static uint8_t expected[KEPT_LEN];
 
@@ -180,10 +177,9 @@ START_TEST(a_frame_outlives_the_connection_it_came_on)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 /* More than a buffer's worth of them has come before anything is received. */
-START_TEST(frames_of_one_length_are_read_where_they_lie)
+TEST(frames_of_one_length_are_read_where_they_lie)
 {
     enum { LEN = 20000, N = 5 };
     static uint8_t long_frame[LEN];
@@ -210,12 +206,11 @@ START_TEST(frames_of_one_length_are_read_where_they_lie)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 enum { LARGE = 150000, LARGE_N = 20 };
 
 /* But for what tells their length, and the first ones, which nobody expected to be large. */
-START_TEST(frames_larger_than_a_buffer_are_received_where_they_are_read)
+TEST(frames_larger_than_a_buffer_are_received_where_they_are_read)
 {
     static uint8_t large[LARGE];
 
@@ -246,7 +241,6 @@ START_TEST(frames_larger_than_a_buffer_are_received_where_they_are_read)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 /* Threads of this process that the kernel made to go on with what is asked of an io_uring. */
 static uint32_t kernel_threads(void)
@@ -270,7 +264,7 @@ static uint32_t kernel_threads(void)
 
 /* As packets of a real network do. One thread for each link that is in the middle of a large frame
  * would be hundreds of them in a large cluster. */
-START_TEST(a_large_frame_may_come_in_small_pieces_and_takes_no_thread)
+TEST(a_large_frame_may_come_in_small_pieces_and_takes_no_thread)
 {
     enum { LEN = 400000, PIECE = 2000 };
     static uint8_t large[LEN];
@@ -292,10 +286,9 @@ START_TEST(a_large_frame_may_come_in_small_pieces_and_takes_no_thread)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 /* The kernel may still write into their memory when they are closed. */
-START_TEST(links_that_end_inside_a_large_frame_give_its_memory_back)
+TEST(links_that_end_inside_a_large_frame_give_its_memory_back)
 {
     enum { LINKS_N = 8 };
     static uint8_t large[LARGE];
@@ -320,10 +313,9 @@ START_TEST(links_that_end_inside_a_large_frame_give_its_memory_back)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
 /* Which are in a cache then. A burst that needs most of them comes first, and lacks none. */
-START_TEST(frames_that_come_one_by_one_use_the_same_few_buffers)
+TEST(frames_that_come_one_by_one_use_the_same_few_buffers)
 {
     enum { BURST = 40, SINGLE = 200, LOOKED_AT = 50 };
     int fds[BURST];
@@ -357,24 +349,5 @@ START_TEST(frames_that_come_one_by_one_use_the_same_few_buffers)
     fix_stop();
     net_ops.turn = NULL;
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net lent");
-    TCase *tc = tcase_create("lent");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_add_test(tc, small_frames_that_the_owner_keeps_leave_buffers_to_others);
-    tcase_add_test(tc, frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner);
-    tcase_add_test(tc, a_link_that_waits_for_a_buffer_is_not_closed_as_slow);
-    tcase_add_test(tc, a_frame_outlives_the_connection_it_came_on);
-    tcase_add_test(tc, frames_of_one_length_are_read_where_they_lie);
-    tcase_add_test(tc, frames_larger_than_a_buffer_are_received_where_they_are_read);
-    tcase_add_test(tc, a_large_frame_may_come_in_small_pieces_and_takes_no_thread);
-    tcase_add_test(tc, links_that_end_inside_a_large_frame_give_its_memory_back);
-    tcase_add_test(tc, frames_that_come_one_by_one_use_the_same_few_buffers);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

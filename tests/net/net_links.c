@@ -50,7 +50,7 @@ static void close_link(struct hs_conn_id id)
     fix_push(hs_net_reactor_of(net, id), &out);
 }
 
-START_TEST(a_dial_that_is_answered_is_up_with_its_number)
+TEST(a_dial_that_is_answered_is_up_with_its_number)
 {
     uint16_t port;
     int listener = listen_peer(&port, 8);
@@ -68,9 +68,8 @@ START_TEST(a_dial_that_is_answered_is_up_with_its_number)
     close(listener);
     FIX_UNTIL(seen.down_n == 1);
 }
-END_TEST
 
-START_TEST(a_refused_dial_fails_once_with_the_reason)
+TEST(a_refused_dial_fails_once_with_the_reason)
 {
     fix_dial(0, "127.0.0.1", fix_free_port(), 5);
     FIX_UNTIL(seen.dial_failed_n == 1);
@@ -80,9 +79,8 @@ START_TEST(a_refused_dial_fails_once_with_the_reason)
     ck_assert_uint_eq(seen.dial_failed_n, 1);
     ck_assert_uint_eq(seen.up_n, 0);
 }
-END_TEST
 
-START_TEST(an_address_that_is_none_fails_the_dial)
+TEST(an_address_that_is_none_fails_the_dial)
 {
     static const char *const BAD[] = {"", "?", "localhost", "1.2.3", "1.2.3.4.5", "::g"};
 
@@ -92,9 +90,8 @@ START_TEST(an_address_that_is_none_fails_the_dial)
         ck_assert_int_eq(seen.last_number, EINVAL);
     }
 }
-END_TEST
 
-START_TEST(a_dial_nobody_answers_times_out)
+TEST(a_dial_nobody_answers_times_out)
 {
     uint16_t port;
     int listener = listen_peer(&port, 0), filler[4];
@@ -117,9 +114,8 @@ START_TEST(a_dial_nobody_answers_times_out)
         close(filler[i]);
     close(listener);
 }
-END_TEST
 
-START_TEST(a_link_that_the_owner_closes_is_down_once_and_the_peer_sees_it)
+TEST(a_link_that_the_owner_closes_is_down_once_and_the_peer_sees_it)
 {
     int fd = connect_and_wait();
 
@@ -131,9 +127,8 @@ START_TEST(a_link_that_the_owner_closes_is_down_once_and_the_peer_sees_it)
     ck_assert_uint_eq(seen.down_n, 1);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_reset_by_the_peer_is_down_with_its_reason)
+TEST(a_reset_by_the_peer_is_down_with_its_reason)
 {
     int fd = connect_and_wait();
 
@@ -141,7 +136,6 @@ START_TEST(a_reset_by_the_peer_is_down_with_its_reason)
     FIX_UNTIL(seen.down_n == 1);
     ck_assert_int_eq(seen.last_number, ECONNRESET);
 }
-END_TEST
 
 static void set_keepalive(uint32_t link_s)
 {
@@ -151,7 +145,7 @@ static void set_keepalive(uint32_t link_s)
     hs_net_tune(net, &tune);
 }
 
-START_TEST(new_links_are_probed_as_their_own_setting_says_not_as_clients)
+TEST(new_links_are_probed_as_their_own_setting_says_not_as_clients)
 {
     static const struct {
         uint32_t asked_s;
@@ -186,7 +180,6 @@ START_TEST(new_links_are_probed_as_their_own_setting_says_not_as_clients)
     }
     close(listener);
 }
-END_TEST
 
 /* Whatever arrives is dropped before TCP sees it, so nothing is acknowledged. Without
  * privileges, as in containers, some kernels refuse it. */
@@ -207,7 +200,8 @@ static bool may_vanish(void)
     return may;
 }
 
-START_TEST(a_link_to_a_host_that_vanished_ends_whether_it_is_idle_or_not)
+TEST(a_link_to_a_host_that_vanished_ends_whether_it_is_idle_or_not,
+     .skip = may_vanish() ? NULL : "this user may attach no filter")
 {
     for (int busy = 0; busy < 2; busy++) {
         set_keepalive(1);
@@ -220,9 +214,8 @@ START_TEST(a_link_to_a_host_that_vanished_ends_whether_it_is_idle_or_not)
         peer_reset(fd);
     }
 }
-END_TEST
 
-START_TEST(what_was_sent_before_a_close_arrives_before_it)
+TEST(what_was_sent_before_a_close_arrives_before_it)
 {
     int fd = connect_and_wait();
 
@@ -232,9 +225,8 @@ START_TEST(what_was_sent_before_a_close_arrives_before_it)
     FIX_UNTIL(seen.down_n == 1);
     ck_assert_uint_eq(seen.frames_n, 20);
 }
-END_TEST
 
-START_TEST(a_stale_name_reaches_nobody_and_its_chunk_comes_back)
+TEST(a_stale_name_reaches_nobody_and_its_chunk_comes_back)
 {
     int old = connect_and_wait();
     struct hs_conn_id stale = seen.last_up;
@@ -254,9 +246,8 @@ START_TEST(a_stale_name_reaches_nobody_and_its_chunk_comes_back)
     ck_assert_uint_eq(fix_count("sends_stale"), 1);
     close(fd);
 }
-END_TEST
 
-START_TEST(closing_from_both_sides_at_once_ends_each_link_once)
+TEST(closing_from_both_sides_at_once_ends_each_link_once)
 {
     enum { ROUNDS_N = 200 };
 
@@ -278,9 +269,8 @@ START_TEST(closing_from_both_sides_at_once_ends_each_link_once)
         ck_assert_uint_eq(seen.last_down.gen, id.gen);
     }
 }
-END_TEST
 
-START_TEST(an_owner_that_stands_still_misses_nothing)
+TEST(an_owner_that_stands_still_misses_nothing)
 {
     enum { LINKS_N = 20, FRAMES_N = 6000 /* more than `in` holds */ };
     int fds[LINKS_N];
@@ -297,9 +287,8 @@ START_TEST(an_owner_that_stands_still_misses_nothing)
     FIX_UNTIL(seen.down_n == LINKS_N);
     ck_assert_uint_eq(seen.frames_n, FRAMES_N);
 }
-END_TEST
 
-START_TEST(a_stop_while_links_are_busy_ends_them_all)
+TEST(a_stop_while_links_are_busy_ends_them_all)
 {
     int fds[20];
 
@@ -312,31 +301,5 @@ START_TEST(a_stop_while_links_are_busy_ends_them_all)
     for (uint32_t i = 0; i < 20; i += 3)
         close(fds[i]); /* teardown stops the reactor and counts */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net links");
-    TCase *tc = tcase_create("links");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_dial_that_is_answered_is_up_with_its_number);
-    tcase_add_test(tc, a_refused_dial_fails_once_with_the_reason);
-    tcase_add_test(tc, an_address_that_is_none_fails_the_dial);
-    tcase_add_test(tc, a_dial_nobody_answers_times_out);
-    tcase_add_test(tc, a_link_that_the_owner_closes_is_down_once_and_the_peer_sees_it);
-    tcase_add_test(tc, a_reset_by_the_peer_is_down_with_its_reason);
-    tcase_add_test(tc, new_links_are_probed_as_their_own_setting_says_not_as_clients);
-    if (may_vanish())
-        tcase_add_test(tc, a_link_to_a_host_that_vanished_ends_whether_it_is_idle_or_not);
-    else
-        fprintf(stderr, "skipped: a host that vanished, since this user may attach no filter\n");
-    tcase_add_test(tc, what_was_sent_before_a_close_arrives_before_it);
-    tcase_add_test(tc, a_stale_name_reaches_nobody_and_its_chunk_comes_back);
-    tcase_add_test(tc, closing_from_both_sides_at_once_ends_each_link_once);
-    tcase_add_test(tc, an_owner_that_stands_still_misses_nothing);
-    tcase_add_test(tc, a_stop_while_links_are_busy_ends_them_all);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

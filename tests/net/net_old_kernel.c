@@ -48,7 +48,7 @@ int io_uring_enter(unsigned fd, unsigned to_submit, unsigned min_complete, unsig
     return NEXT(io_uring_enter)(fd, to_submit, min_complete, flags | NO_SUCH_FLAG, sig);
 }
 
-START_TEST(who_comes_at_once_on_an_older_kernel_stays)
+TEST(who_comes_at_once_on_an_older_kernel_stays)
 {
     uint8_t frame[FRAME_LEN];
     int peers[LINKS_N];
@@ -74,7 +74,6 @@ START_TEST(who_comes_at_once_on_an_older_kernel_stays)
         close(peers[i]);
     fix_stop();
 }
-END_TEST
 
 static _Atomic uint64_t most_in_turn;
 
@@ -89,7 +88,7 @@ static void count_turn(void *ctx, uint32_t reactor)
     fix_hold_up(ctx, reactor);
 }
 
-START_TEST(a_link_with_a_backlog_takes_one_buffer_per_turn)
+TEST(a_link_with_a_backlog_takes_one_buffer_per_turn)
 {
     enum { LEN = 16 * 1024, BURST = 16, ROUNDS = 20, BUFFER = 64 * 1024 };
     static uint8_t frame[LEN];
@@ -111,19 +110,5 @@ START_TEST(a_link_with_a_backlog_takes_one_buffer_per_turn)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    if (!fix_has_uring())
-        return fix_skip_without_uring();
-    Suite *s = suite_create("net old kernel");
-    TCase *tc = tcase_create("receives");
-
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, who_comes_at_once_on_an_older_kernel_stays);
-    tcase_add_test(tc, a_link_with_a_backlog_takes_one_buffer_per_turn);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.prepare = fix_skip_without_uring, .setup = fix_conf, .timeout_s = 120);

@@ -46,7 +46,7 @@ static void setup(void)
     on_frame = take_frame;
 }
 
-START_TEST(more_completions_than_the_ring_holds_lose_nothing)
+TEST(more_completions_than_the_ring_holds_lose_nothing)
 {
     int clients[CLIENTS_N], links[LINKS_N];
 
@@ -79,18 +79,5 @@ START_TEST(more_completions_than_the_ring_holds_lose_nothing)
     close(holder);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    if (!fix_has_uring())
-        return fix_skip_without_uring();
-    Suite *s = suite_create("net overflow");
-    TCase *tc = tcase_create("overflow");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, more_completions_than_the_ring_holds_lose_nothing);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.prepare = fix_skip_without_uring, .setup = setup, .timeout_s = 120);

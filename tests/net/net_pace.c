@@ -59,7 +59,7 @@ static void read_all(int fd, uint32_t n)
         ck_assert(peer_read(fd, bytes, ENTRY));
 }
 
-START_TEST(a_link_is_behind_until_its_peer_has_read)
+TEST(a_link_is_behind_until_its_peer_has_read)
 {
     enum { N = 64 };
     fix_create();
@@ -81,9 +81,8 @@ START_TEST(a_link_is_behind_until_its_peer_has_read)
     ck_assert_uint_eq(links() + behind(), 0);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_link_whose_peer_catches_up_is_not_waited_for)
+TEST(a_link_whose_peer_catches_up_is_not_waited_for)
 {
     enum { N = 64 };
     fix_create();
@@ -105,9 +104,8 @@ START_TEST(a_link_whose_peer_catches_up_is_not_waited_for)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_link_that_takes_nothing_is_not_waited_for)
+TEST(a_link_that_takes_nothing_is_not_waited_for)
 {
     enum { N = 64 };
     fix_create();
@@ -123,9 +121,8 @@ START_TEST(a_link_that_takes_nothing_is_not_waited_for)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-START_TEST(control_goes_before_pubsub_that_the_peer_has_no_room_for)
+TEST(control_goes_before_pubsub_that_the_peer_has_no_room_for)
 {
     enum { N = 256, MOST = 1024 * 1024 };
     static uint8_t bytes[ENTRY];
@@ -146,10 +143,9 @@ START_TEST(control_goes_before_pubsub_that_the_peer_has_no_room_for)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 /* Past entries, or past bytes. What is in the socket waits no longer. */
-START_TEST(what_is_dropped_is_counted_in_messages)
+TEST(what_is_dropped_is_counted_in_messages, .loops = 2)
 {
     enum { N = 64, EACH = 5, MOST = 3 };
     if (_i == 0)
@@ -178,7 +174,6 @@ START_TEST(what_is_dropped_is_counted_in_messages)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 static atomic_bool crawls;
 static atomic_uint delivered;
@@ -195,7 +190,7 @@ static bool deliver_slowly(void *ctx, uint32_t reactor, struct hs_delivery *seri
     return true;
 }
 
-START_TEST(what_links_are_sent_does_not_wait_for_messages_to_clients)
+TEST(what_links_are_sent_does_not_wait_for_messages_to_clients)
 {
     enum { N = 1000 };
     static uint8_t frame[64], got[64];
@@ -214,20 +209,5 @@ START_TEST(what_links_are_sent_does_not_wait_for_messages_to_clients)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net pace");
-    TCase *t = tcase_create("pace");
-    tcase_add_checked_fixture(t, fix_conf, NULL);
-    tcase_set_timeout(t, 120);
-    tcase_add_test(t, a_link_is_behind_until_its_peer_has_read);
-    tcase_add_test(t, a_link_whose_peer_catches_up_is_not_waited_for);
-    tcase_add_test(t, a_link_that_takes_nothing_is_not_waited_for);
-    tcase_add_test(t, control_goes_before_pubsub_that_the_peer_has_no_room_for);
-    tcase_add_loop_test(t, what_is_dropped_is_counted_in_messages, 0, 2);
-    tcase_add_test(t, what_links_are_sent_does_not_wait_for_messages_to_clients);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

@@ -47,7 +47,7 @@ static void check_parsed(struct hs_in *in)
     fix_give_back(in);
 }
 
-START_TEST(tables_are_replaced_while_reactors_read_them)
+TEST(tables_are_replaced_while_reactors_read_them)
 {
     int fds[PEERS];
 
@@ -71,10 +71,9 @@ START_TEST(tables_are_replaced_while_reactors_read_them)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
 /* The reactor has no timer for minutes, so a batch that it kept to itself would stay unnoticed. */
-START_TEST(the_owner_is_woken_when_a_burst_of_heartbeats_ends)
+TEST(the_owner_is_woken_when_a_burst_of_heartbeats_ends)
 {
     enum { BURST = 10 };
 
@@ -99,17 +98,5 @@ START_TEST(the_owner_is_woken_when_a_burst_of_heartbeats_ends)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net parse");
-    TCase *tc = tcase_create("parse");
-
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, tables_are_replaced_while_reactors_read_them);
-    tcase_add_test(tc, the_owner_is_woken_when_a_burst_of_heartbeats_ends);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

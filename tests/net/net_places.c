@@ -22,7 +22,7 @@ static void greet(int fd)
     expect(fd, "x\n");
 }
 
-START_TEST(one_client_too_many_is_told_so)
+TEST(one_client_too_many_is_told_so)
 {
     int fds[3];
     char byte;
@@ -45,9 +45,8 @@ START_TEST(one_client_too_many_is_told_so)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(clients_and_peers_do_not_take_each_others_places)
+TEST(clients_and_peers_do_not_take_each_others_places)
 {
     enum { CLIENTS_N = 40, LINKS_N = 8, INBOUND_N = LINKS_N - LINKS_N / 4 };
     int clients[CLIENTS_N], links[INBOUND_N];
@@ -75,9 +74,8 @@ START_TEST(clients_and_peers_do_not_take_each_others_places)
         close(links[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_burst_of_links_is_spread_before_any_reactor_has_run)
+TEST(a_burst_of_links_is_spread_before_any_reactor_has_run)
 {
     uint32_t links_n[4] = {0};
 
@@ -90,18 +88,5 @@ START_TEST(a_burst_of_links_is_spread_before_any_reactor_has_run)
     fix_start();
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net places");
-    TCase *tc = tcase_create("places");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, one_client_too_many_is_told_so);
-    tcase_add_test(tc, clients_and_peers_do_not_take_each_others_places);
-    tcase_add_test(tc, a_burst_of_links_is_spread_before_any_reactor_has_run);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .timeout_s = 120);

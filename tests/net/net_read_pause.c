@@ -47,7 +47,7 @@ static int link_with_run(void)
     return fd;
 }
 
-START_TEST(enough_unread_bytes_end_the_pause_of_a_link)
+TEST(enough_unread_bytes_end_the_pause_of_a_link)
 {
     start_busy();
     int fd = link_with_run();
@@ -61,9 +61,8 @@ START_TEST(enough_unread_bytes_end_the_pause_of_a_link)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_link_beyond_the_limit_is_read_at_once_and_counted)
+TEST(a_link_beyond_the_limit_is_read_at_once_and_counted)
 {
     int paused[LINKS_MAX];
 
@@ -86,17 +85,5 @@ START_TEST(a_link_beyond_the_limit_is_read_at_once_and_counted)
     close(further);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net read pause");
-    TCase *tc = tcase_create("limits");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_add_test(tc, enough_unread_bytes_end_the_pause_of_a_link);
-    tcase_add_test(tc, a_link_beyond_the_limit_is_read_at_once_and_counted);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

@@ -82,7 +82,7 @@ static void crowd(int *fds, uint32_t n)
     FIX_UNTIL(seen.accepted_n == accepted_n + n);
 }
 
-START_TEST(for_want_of_places_strangers_give_way_and_what_we_dial_does_not)
+TEST(for_want_of_places_strangers_give_way_and_what_we_dial_does_not)
 {
     enum { PLACES = 16, INBOUND = PLACES - PLACES / 4, MORE = 8 };
     int fds[INBOUND + MORE];
@@ -102,9 +102,8 @@ START_TEST(for_want_of_places_strangers_give_way_and_what_we_dial_does_not)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(among_too_many_handshakes_the_same)
+TEST(among_too_many_handshakes_the_same)
 {
     enum { SHAKES = 256, OLD_MS = 1000 };
     int fds[SHAKES];
@@ -127,9 +126,8 @@ START_TEST(among_too_many_handshakes_the_same)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(the_handshakes_of_clients_give_way_to_a_link)
+TEST(the_handshakes_of_clients_give_way_to_a_link)
 {
     enum { SHAKES = 256 };
     int fds[SHAKES + 1];
@@ -150,9 +148,8 @@ START_TEST(the_handshakes_of_clients_give_way_to_a_link)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
+TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
 {
     enum { SHAKES = 256, OLD_MS = 1000 };
     int fds[SHAKES + 1];
@@ -170,7 +167,6 @@ START_TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
 static int64_t stall_ms;
 
@@ -195,7 +191,7 @@ static uint32_t answered_n(const int *fds, uint32_t n)
 }
 
 /* 0: a burst only queues. 1: the reactor is too slow for the burst. */
-START_TEST(handshakes_that_cannot_start_in_time_are_shed)
+TEST(handshakes_that_cannot_start_in_time_are_shed, .loops = 2)
 {
     enum { BURST = 40 }; /* an iteration takes steps for only a millisecond */
     struct hs_tls_session *client = hs_tls_open(tls, HS_TLS_BUS_OUT);
@@ -224,9 +220,8 @@ START_TEST(handshakes_that_cannot_start_in_time_are_shed)
         close(fds[i]);
     fix_stop();
 }
-END_TEST
 
-START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake)
+TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake)
 {
     start();
     dial_silence(7);
@@ -241,9 +236,8 @@ START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshak
     ck_assert_uint_eq(seen.securing_n, 1);
     fix_stop();
 }
-END_TEST
 
-START_TEST(links_are_probed_with_tls_as_without)
+TEST(links_are_probed_with_tls_as_without)
 {
     int fds[2];
 
@@ -261,10 +255,9 @@ START_TEST(links_are_probed_with_tls_as_without)
     }
     fix_stop();
 }
-END_TEST
 
 /* It is on the lists of those that have something to be sent, without being anybody's. */
-START_TEST(slow_readers_are_looked_for_past_a_client_in_its_handshake)
+TEST(slow_readers_are_looked_for_past_a_client_in_its_handshake)
 {
     toy_clients();
     block_renew();
@@ -291,7 +284,6 @@ START_TEST(slow_readers_are_looked_for_past_a_client_in_its_handshake)
     hs_shared_release(&block->shared);
     hs_shared_release(&block_before->shared);
 }
-END_TEST
 
 enum { LONG_FRAME = 900 * 1024 };
 static const uint32_t lengths[] = {32,
@@ -324,7 +316,7 @@ static void compare_frame(struct hs_in *in)
 
 /* The second case uses a link of a broadcast tree. Single frames start a record, and the queued
  * frames after them start anywhere. A backlog makes the slab grow frames by copying. */
-START_TEST(long_frames_arrive_whole_and_mostly_without_a_copy)
+TEST(long_frames_arrive_whole_and_mostly_without_a_copy, .loops = 2)
 {
     uint32_t first_len = _i == 0 ? peer_frame(frame_bytes, 32, 0) : HS_TREE_HDR_LEN;
 
@@ -350,24 +342,5 @@ START_TEST(long_frames_arrive_whole_and_mostly_without_a_copy)
     FIX_UNTIL(seen.frames_n == 4 * LENGTHS);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net secure");
-    TCase *tc = tcase_create("handshakes");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, for_want_of_places_strangers_give_way_and_what_we_dial_does_not);
-    tcase_add_test(tc, among_too_many_handshakes_the_same);
-    tcase_add_test(tc, a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer);
-    tcase_add_loop_test(tc, handshakes_that_cannot_start_in_time_are_shed, 0, 2);
-    tcase_add_test(tc, the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake);
-    tcase_add_test(tc, links_are_probed_with_tls_as_without);
-    tcase_add_test(tc, slow_readers_are_looked_for_past_a_client_in_its_handshake);
-    tcase_add_loop_test(tc, long_frames_arrive_whole_and_mostly_without_a_copy, 0, 2);
-    tcase_add_test(tc, the_handshakes_of_clients_give_way_to_a_link);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -66,7 +66,7 @@ static void expect_many(int fd)
     expect(fd, "end\n");
 }
 
-START_TEST(shared_bytes_come_whole_and_in_order_with_others)
+TEST(shared_bytes_come_whole_and_in_order_with_others)
 {
     start();
     int fd = peer_connect(client_port);
@@ -85,9 +85,8 @@ START_TEST(shared_bytes_come_whole_and_in_order_with_others)
     close(fd);
     end();
 }
-END_TEST
 
-START_TEST(a_block_lives_until_its_last_reader_has_it)
+TEST(a_block_lives_until_its_last_reader_has_it)
 {
     start();
     int slow = slow_client(), other = peer_connect(client_port);
@@ -102,9 +101,8 @@ START_TEST(a_block_lives_until_its_last_reader_has_it)
     close(other);
     end();
 }
-END_TEST
 
-START_TEST(a_reader_that_leaves_gives_its_blocks_back)
+TEST(a_reader_that_leaves_gives_its_blocks_back)
 {
     start();
     int slow = slow_client(), other = peer_connect(client_port);
@@ -116,9 +114,8 @@ START_TEST(a_reader_that_leaves_gives_its_blocks_back)
     close(other);
     end();
 }
-END_TEST
 
-START_TEST(cutting_closes_who_has_not_read_and_nobody_else)
+TEST(cutting_closes_who_has_not_read_and_nobody_else)
 {
     start();
     int slow = slow_client(), other = peer_connect(client_port);
@@ -138,9 +135,8 @@ START_TEST(cutting_closes_who_has_not_read_and_nobody_else)
     close(other);
     end();
 }
-END_TEST
 
-START_TEST(shared_bytes_count_as_unread_ones)
+TEST(shared_bytes_count_as_unread_ones)
 {
     net_conf.client_outbuf_max = 4 * BLOCK_LEN;
     start();
@@ -151,9 +147,8 @@ START_TEST(shared_bytes_count_as_unread_ones)
     close(fd);
     end();
 }
-END_TEST
 
-START_TEST(a_limit_of_unread_bytes_holds_for_shared_ones)
+TEST(a_limit_of_unread_bytes_holds_for_shared_ones)
 {
     net_conf.tune.reply = (struct hs_net_limit){.hard = 4 * BLOCK_LEN};
     start();
@@ -164,9 +159,8 @@ START_TEST(a_limit_of_unread_bytes_holds_for_shared_ones)
     close(fd);
     end();
 }
-END_TEST
 
-START_TEST(a_soft_limit_ends_who_is_past_it_for_long_also_if_nothing_more_is_sent)
+TEST(a_soft_limit_ends_who_is_past_it_for_long_also_if_nothing_more_is_sent)
 {
     net_conf.tune.reply = (struct hs_net_limit){.soft = 4 * BLOCK_LEN, .soft_s = 1};
     start();
@@ -176,9 +170,8 @@ START_TEST(a_soft_limit_ends_who_is_past_it_for_long_also_if_nothing_more_is_sen
     close(slow);
     end();
 }
-END_TEST
 
-START_TEST(a_soft_limit_is_for_one_long_delay_not_for_two_replies)
+TEST(a_soft_limit_is_for_one_long_delay_not_for_two_replies)
 {
     net_conf.tune.reply = (struct hs_net_limit){.soft = 1000, .soft_s = 1};
     start();
@@ -193,23 +186,5 @@ START_TEST(a_soft_limit_is_for_one_long_delay_not_for_two_replies)
     close(fd);
     end();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net_shared");
-    TCase *tc = tcase_create("shared");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, shared_bytes_come_whole_and_in_order_with_others);
-    tcase_add_test(tc, a_block_lives_until_its_last_reader_has_it);
-    tcase_add_test(tc, a_reader_that_leaves_gives_its_blocks_back);
-    tcase_add_test(tc, cutting_closes_who_has_not_read_and_nobody_else);
-    tcase_add_test(tc, shared_bytes_count_as_unread_ones);
-    tcase_add_test(tc, a_limit_of_unread_bytes_holds_for_shared_ones);
-    tcase_add_test(tc, a_soft_limit_ends_who_is_past_it_for_long_also_if_nothing_more_is_sent);
-    tcase_add_test(tc, a_soft_limit_is_for_one_long_delay_not_for_two_replies);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .timeout_s = 120);

@@ -41,7 +41,7 @@ static void begin_stop(void)
     ck_assert(!peer_read(idle, buf, 1));
 }
 
-START_TEST(a_client_that_stays_stalled_keeps_the_output_in_its_socket)
+TEST(a_client_that_stays_stalled_keeps_the_output_in_its_socket)
 {
     size_t read_n = 0;
     ssize_t n;
@@ -55,19 +55,17 @@ START_TEST(a_client_that_stays_stalled_keeps_the_output_in_its_socket)
     ck_assert_uint_eq(read_n, fix_count("bytes_out") - strlen("connected\n"));
     ck_assert_uint_lt(read_n, sizeof(buf));
 }
-END_TEST
 
-START_TEST(a_client_that_resumes_at_the_stop_gets_its_backlog)
+TEST(a_client_that_resumes_at_the_stop_gets_its_backlog)
 {
     request_backlog();
     fix_play_ms(1100);
     begin_stop();
     ck_assert(peer_read(slow, buf, sizeof(buf)));
 }
-END_TEST
 
 /* The client always has a backlog, but is only about 150 ms behind. */
-START_TEST(a_busy_client_that_keeps_up_gets_time_for_its_backlog)
+TEST(a_busy_client_that_keeps_up_gets_time_for_its_backlog)
 {
     request_backlog();
     for (int i = 0; i < 30; i++) {
@@ -80,9 +78,8 @@ START_TEST(a_busy_client_that_keeps_up_gets_time_for_its_backlog)
     begin_stop();
     ck_assert(peer_read(slow, buf, sizeof(buf)));
 }
-END_TEST
 
-START_TEST(a_client_that_has_half_closed_may_read_later_than_links_may_stall)
+TEST(a_client_that_has_half_closed_may_read_later_than_links_may_stall)
 {
     net_conf.tune.stall_timeout_ms = 50;
     hs_net_tune(net, &net_conf.tune);
@@ -92,19 +89,5 @@ START_TEST(a_client_that_has_half_closed_may_read_later_than_links_may_stall)
     ck_assert(peer_read(slow, buf, sizeof(buf)));
     ck_assert(!peer_read(slow, buf, 1));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net stop");
-    TCase *tc = tcase_create("stop");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_client_that_stays_stalled_keeps_the_output_in_its_socket);
-    tcase_add_test(tc, a_client_that_resumes_at_the_stop_gets_its_backlog);
-    tcase_add_test(tc, a_busy_client_that_keeps_up_gets_time_for_its_backlog);
-    tcase_add_test(tc, a_client_that_has_half_closed_may_read_later_than_links_may_stall);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

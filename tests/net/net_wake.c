@@ -21,7 +21,7 @@ static void send_and_wait(int fd, bool control)
     FIX_STAND_STILL_UNTIL(hs_chunk_ring_size(ports[0].chunks) == 1 && sleeps(ports[0].wake));
 }
 
-START_TEST(the_owner_is_woken_for_memory_only_if_publishers_may_wait_for_it)
+TEST(the_owner_is_woken_for_memory_only_if_publishers_may_wait_for_it)
 {
     fix_create();
     fix_start();
@@ -38,9 +38,8 @@ START_TEST(the_owner_is_woken_for_memory_only_if_publishers_may_wait_for_it)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-START_TEST(the_owner_is_woken_for_a_frame)
+TEST(the_owner_is_woken_for_a_frame)
 {
     static uint8_t frame[64];
     uint32_t len = peer_frame(frame, sizeof(frame), 1);
@@ -58,7 +57,6 @@ START_TEST(the_owner_is_woken_for_a_frame)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 static const struct {
     bool is_batching;
@@ -72,7 +70,7 @@ static const struct {
     {true, HS_MESH_REPLY, 1, true},
 };
 
-START_TEST(only_a_few_frames_of_news_wait_for_a_batching_owner)
+TEST(only_a_few_frames_of_news_wait_for_a_batching_owner, .loops = ROWS(mesh_frames))
 {
     uint8_t frame[HS_MESH_HDR_LEN];
     uint32_t frames_n = mesh_frames[_i].frames_n;
@@ -100,7 +98,6 @@ START_TEST(only_a_few_frames_of_news_wait_for_a_batching_owner)
     close(fd);
     fix_stop();
 }
-END_TEST
 
 static atomic_uint turns_n;
 
@@ -110,7 +107,7 @@ static void count_turn(void *ctx, uint32_t reactor)
     atomic_fetch_add(&turns_n, 1);
 }
 
-START_TEST(a_reactor_that_sleeps_is_told_of_new_limits)
+TEST(a_reactor_that_sleeps_is_told_of_new_limits)
 {
     net_conf.tune.dial_timeout_ms = 100 * FIX_WAIT_MS;
     net_ops.turn = count_turn;
@@ -124,11 +121,10 @@ START_TEST(a_reactor_that_sleeps_is_told_of_new_limits)
     fix_stop();
     net_ops.turn = NULL;
 }
-END_TEST
 
 /* By half a second the owner tells one that stands still from one without work. Of a few
  * turns one has to follow soon: a machine may be busy with something else. */
-START_TEST(a_reactor_without_work_turns_a_few_times_a_second)
+TEST(a_reactor_without_work_turns_a_few_times_a_second)
 {
     int64_t least_ms = INT64_MAX;
 
@@ -143,9 +139,8 @@ START_TEST(a_reactor_without_work_turns_a_few_times_a_second)
     ck_assert_int_lt(least_ms, 400);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_single_send_needs_no_second_turn)
+TEST(a_single_send_needs_no_second_turn)
 {
     enum { SENDS = 100 };
 
@@ -166,22 +161,5 @@ START_TEST(a_single_send_needs_no_second_turn)
     fix_stop();
     net_ops.turn = NULL;
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net wake");
-    TCase *tc = tcase_create("wake");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_add_test(tc, the_owner_is_woken_for_memory_only_if_publishers_may_wait_for_it);
-    tcase_add_test(tc, the_owner_is_woken_for_a_frame);
-    tcase_add_loop_test(tc, only_a_few_frames_of_news_wait_for_a_batching_owner, 0,
-                        sizeof(mesh_frames) / sizeof(mesh_frames[0]));
-    tcase_add_test(tc, a_reactor_that_sleeps_is_told_of_new_limits);
-    tcase_add_test(tc, a_reactor_without_work_turns_a_few_times_a_second);
-    tcase_add_test(tc, a_single_send_needs_no_second_turn);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

@@ -36,7 +36,7 @@ static int room_of(int fd)
     return room;
 }
 
-START_TEST(a_large_heartbeat_widens_its_link_and_no_other)
+TEST(a_large_heartbeat_widens_its_link_and_no_other)
 {
     fix_create();
     fix_start();
@@ -52,9 +52,8 @@ START_TEST(a_large_heartbeat_widens_its_link_and_no_other)
     close(other);
     fix_stop();
 }
-END_TEST
 
-START_TEST(a_slow_frame_on_a_tree_link_reports_progress)
+TEST(a_slow_frame_on_a_tree_link_reports_progress)
 {
     uint8_t frame[HS_TREE_HDR_LEN];
 
@@ -70,17 +69,5 @@ START_TEST(a_slow_frame_on_a_tree_link_reports_progress)
     close(fd);
     fix_stop();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net window");
-    TCase *tc = tcase_create("window");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_add_test(tc, a_large_heartbeat_widens_its_link_and_no_other);
-    tcase_add_test(tc, a_slow_frame_on_a_tree_link_reports_progress);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fix_conf, .timeout_s = 120);

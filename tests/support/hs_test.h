@@ -1,4 +1,10 @@
-/* hs_test.h - Check, and the main() every unit test shares: run one suite, report, exit. */
+/* hs_test.h - Check's assertions, with tests that register themselves. hs_test.c has the main().
+ *
+ *     FIXTURE(.setup = setup, .teardown = teardown);
+ *
+ *     TEST(a_plain_test) { ... }
+ *     TEST(a_test_of_each_row, .loops = ROWS(table)) { ... table[_i] ... }
+ */
 #ifndef HS_TEST_H
 #define HS_TEST_H
 
@@ -10,38 +16,68 @@
  * loops over bytes that takes most of the time, and a debugger or a sanitizer says it better. */
 #define _mark_point(file, line) ((void)0)
 
-/* Check silently ignores a TCase that belongs to no suite. */
-static int hs_loose_tcases_n;
-#define tcase_create(name) (hs_loose_tcases_n++, tcase_create(name))
-#define suite_add_tcase(suite, tcase) (suite_add_tcase(suite, tcase), (void)hs_loose_tcases_n--)
+/* Check's own macro would define a test that never runs. */
+#undef START_TEST
 
-static inline int hs_test_main(Suite *s)
-{
-    if (hs_loose_tcases_n != 0) {
-        puts("FAILED: each tcase_create() needs one suite_add_tcase()");
-        return EXIT_FAILURE;
+#define ROWS(table) ((int)(sizeof(table) / sizeof((table)[0])))
+
+/* What all tests of one file share. A file has at most one FIXTURE. */
+struct hs_fixture {
+    void (*prepare)(void); /* runs once, before the options of the tests are evaluated */
+    SFun setup, teardown;  /* run in each test's own process */
+    int timeout_s;         /* 0: Check's default */
+};
+
+struct hs_test {
+    const TTest *check;
+    int from, loops;      /* the test runs once for each _i with from <= _i < loops; 0: once */
+    int signal;           /* the signal that must end the test */
+    SFun setup, teardown; /* with a setup, these two replace those of the FIXTURE */
+    int timeout_s;        /* replaces that of the FIXTURE */
+    const char *tags;     /* for CK_INCLUDE_TAGS */
+    const char *skip;     /* why this host cannot run the test, or NULL */
+};
+
+/* Options are functions, so that they may depend on the environment and on `prepare`. */
+struct hs_test_entry {
+    const char *path;
+    struct hs_test (*test)(void); /* one of these two is NULL */
+    struct hs_fixture (*fixture)(void);
+    struct hs_test_entry *next;
+};
+
+void hs_test_register(struct hs_test_entry *entry);
+
+/* For `prepare`: ends the program with the status that CTest shows as skipped. */
+_Noreturn void hs_test_skip_file(const char *why);
+
+#define HS_TEST_REGISTER(kind, options) \
+    __attribute__((constructor)) static void options##_register(void) \
+    { \
+        static struct hs_test_entry entry = {.path = __BASE_FILE__, .kind = options}; \
+        hs_test_register(&entry); \
     }
-    SRunner *runner = srunner_create(s);
 
-    srunner_run_all(runner, CK_ENV);
-    int passed = srunner_ntests_run(runner) > 0 && srunner_ntests_failed(runner) == 0;
+#define HS_TEST_DEFINE(name, ...) \
+    static void name(int _i); \
+    static struct hs_test name##_options(void) \
+    { \
+        static const TTest hs_check = {#name, name, __FILE__, __LINE__}; \
+        return (struct hs_test){.check = &hs_check, __VA_ARGS__}; \
+    } \
+    HS_TEST_REGISTER(test, name##_options) \
+    static void name(int _i __attribute__((unused)))
 
-    srunner_free(runner);
-    return passed ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+/* TEST(NAME, OPTION...) { BODY }. The options initialize a struct hs_test. */
+#define TEST(...) HS_TEST_DEFINE(__VA_ARGS__, )
 
-/* In a program of several files, the file's main() becomes a static function for unit_main.c. */
-#ifdef HS_SHARED_PROGRAM
-#include "unit_main.h"
-
-#define main hs_test_file_main
-static int hs_test_file_main(void);
-
-__attribute__((constructor)) static void hs_test_register_this_file(void)
-{
-    static struct hs_test_file this_file = {.path = __BASE_FILE__, .run = hs_test_file_main};
-    hs_test_file_register(&this_file);
-}
-#endif
+/* FIXTURE(OPTION...); The options initialize a struct hs_fixture. */
+#define FIXTURE(...) \
+    static struct hs_fixture hs_file_fixture(void) \
+    { \
+        return (struct hs_fixture){__VA_ARGS__}; \
+    } \
+    HS_TEST_REGISTER(fixture, hs_file_fixture) \
+    struct hs_fixture
 
 #endif

@@ -92,7 +92,7 @@ class Model(Simulator):
     """A unit test that plays random scenarios."""
 
     def command(self, program: Path, options: tuple[str, ...]) -> list[str]:
-        return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, str(program)]
+        return ["env", "CK_INCLUDE_TAGS=random", "CK_DEFAULT_TIMEOUT=0", *options, str(program)]
 
 
 class GuardModel(Model):

@@ -30,7 +30,7 @@ static long resident_kib(void)
     return resident * (sysconf(_SC_PAGESIZE) / 1024);
 }
 
-START_TEST(a_gibibyte_costs_nothing_until_it_is_touched)
+TEST(a_gibibyte_costs_nothing_until_it_is_touched)
 {
     enum { LITTLE_KIB = 16 << 10 }; /* an emulator has memory of its own */
     const size_t n = (size_t)1 << 30;
@@ -45,9 +45,8 @@ START_TEST(a_gibibyte_costs_nothing_until_it_is_touched)
     hs_free(p);
     ck_assert_int_lt(resident_kib() - before, LITTLE_KIB);
 }
-END_TEST
 
-START_TEST(tables_that_are_never_used_cost_nothing_either)
+TEST(tables_that_are_never_used_cost_nothing_either)
 {
     enum { TABLES = 64, BYTES = 512 * 1024 };
     uint8_t *tables[TABLES];
@@ -63,10 +62,9 @@ START_TEST(tables_that_are_never_used_cost_nothing_either)
         hs_free(tables[i]);
     }
 }
-END_TEST
 #endif
 
-START_TEST(memory_is_zeroed_aligned_and_usable_to_its_last_byte)
+TEST(memory_is_zeroed_aligned_and_usable_to_its_last_byte)
 {
     for (int round = 0; round < 3; round++) { /* again, after somebody dirtied it */
         for (int i = 0; i < SIZES_N; i++) {
@@ -79,38 +77,19 @@ START_TEST(memory_is_zeroed_aligned_and_usable_to_its_last_byte)
         }
     }
 }
-END_TEST
 
-START_TEST(what_cannot_be_had_is_null_and_freeing_null_is_fine)
+TEST(what_cannot_be_had_is_null_and_freeing_null_is_fine)
 {
     ck_assert_ptr_null(hs_alloc(SIZE_MAX));
     ck_assert_ptr_null(hs_alloc(SIZE_MAX - 100));
     hs_free(NULL);
 }
-END_TEST
 
-START_TEST(freeing_what_was_not_allocated_here_is_a_broken_invariant)
+TEST(freeing_what_was_not_allocated_here_is_a_broken_invariant, .signal = SIGABRT)
 {
     static alignas(64) uint8_t not_ours[256];
 
     hs_free(not_ours + 128);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base alloc");
-    TCase *tc = tcase_create("alloc");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, memory_is_zeroed_aligned_and_usable_to_its_last_byte);
-#ifndef HS_SANITIZE
-    tcase_add_test(tc, a_gibibyte_costs_nothing_until_it_is_touched);
-    tcase_add_test(tc, tables_that_are_never_used_cost_nothing_either);
-#endif
-    tcase_add_test(tc, what_cannot_be_had_is_null_and_freeing_null_is_fine);
-    tcase_add_test_raise_signal(tc, freeing_what_was_not_allocated_here_is_a_broken_invariant,
-                                SIGABRT);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

@@ -9,7 +9,7 @@ static const struct {
     bool is_recent;
 } BOOTS[] = {{7, 7, true}, {7, 8, false}, {0, 7, true}, {7, 0, true}, {0, 0, true}};
 
-START_TEST(only_the_clocks_decide_if_a_boot_id_is_hidden)
+TEST(only_the_clocks_decide_if_a_boot_id_is_hidden, .loops = ROWS(BOOTS))
 {
     struct hs_boot_time then = {BOOTS[_i].written_id, 50000, 9000000};
     struct hs_boot_time now = {BOOTS[_i].read_id, 51000, 9001000};
@@ -17,16 +17,4 @@ START_TEST(only_the_clocks_decide_if_a_boot_id_is_hidden)
     ck_assert_int_eq(hs_boot_age_ms(then, now), BOOTS[_i].is_recent ? 1000 : -1);
     now.wall_ms += 50000; /* a step, or the same uptime after a reboot */
     ck_assert_int_eq(hs_boot_age_ms(then, now), then.boot_id == 7 && now.boot_id == 7 ? 1000 : -1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base boot");
-    TCase *tc = tcase_create("boot");
-
-    tcase_add_loop_test(tc, only_the_clocks_decide_if_a_boot_id_is_hidden, 0,
-                        sizeof(BOOTS) / sizeof(BOOTS[0]));
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

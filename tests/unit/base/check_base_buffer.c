@@ -4,7 +4,7 @@
 
 #include "hearsay/buffer.h"
 
-START_TEST(a_growing_buffer_keeps_pieces_of_any_length)
+TEST(a_growing_buffer_keeps_pieces_of_any_length)
 {
     static char word[5001];
     for (size_t n = 900; n < sizeof(word); n += n < 1100 ? 1 : 41) {
@@ -20,18 +20,16 @@ START_TEST(a_growing_buffer_keeps_pieces_of_any_length)
         hs_buffer_free(&b);
     }
 }
-END_TEST
 
-START_TEST(an_empty_piece_gives_an_empty_string)
+TEST(an_empty_piece_gives_an_empty_string)
 {
     struct hs_buffer b = {0};
     hs_buffer_put(&b, NULL, 0);
     ck_assert_str_eq(b.p, "");
     hs_buffer_free(&b);
 }
-END_TEST
 
-START_TEST(a_fixed_buffer_cuts_like_snprintf)
+TEST(a_fixed_buffer_cuts_like_snprintf)
 {
     static const char whole[] = "ab-12cd345";
     char wanted[sizeof(whole) + 1];
@@ -48,9 +46,8 @@ START_TEST(a_fixed_buffer_cuts_like_snprintf)
         free(p);
     }
 }
-END_TEST
 
-START_TEST(numbers_have_their_whole_range)
+TEST(numbers_have_their_whole_range)
 {
     struct hs_buffer b = {0};
     hs_buffer_put_int(&b, 0);
@@ -60,7 +57,6 @@ START_TEST(numbers_have_their_whole_range)
     ck_assert_str_eq(b.p, "0-9223372036854775808 18446744073709551615");
     hs_buffer_free(&b);
 }
-END_TEST
 
 static bool refuse(struct hs_quota *q, size_t bytes)
 {
@@ -69,7 +65,7 @@ static bool refuse(struct hs_quota *q, size_t bytes)
     return false;
 }
 
-START_TEST(a_refused_growth_keeps_the_text_and_drops_all_later_pieces)
+TEST(a_refused_growth_keeps_the_text_and_drops_all_later_pieces, .loops = 2)
 {
     static char large[5000];
     struct hs_buffer b = {0};
@@ -84,18 +80,4 @@ START_TEST(a_refused_growth_keeps_the_text_and_drops_all_later_pieces)
     ck_assert(b.failed && b.n == 4);
     ck_assert_str_eq(b.p, "kept");
     hs_buffer_free(&b);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_buffer");
-    TCase *t = tcase_create("buffer");
-    tcase_add_test(t, a_growing_buffer_keeps_pieces_of_any_length);
-    tcase_add_test(t, an_empty_piece_gives_an_empty_string);
-    tcase_add_test(t, a_fixed_buffer_cuts_like_snprintf);
-    tcase_add_test(t, numbers_have_their_whole_range);
-    tcase_add_loop_test(t, a_refused_growth_keeps_the_text_and_drops_all_later_pieces, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

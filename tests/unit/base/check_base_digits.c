@@ -11,7 +11,7 @@ static bool parse(const char *text, uint64_t max, uint64_t *v)
     return hs_number_parse(text, strlen(text), max, v);
 }
 
-START_TEST(a_number_is_only_digits_up_to_its_maximum)
+TEST(a_number_is_only_digits_up_to_its_maximum)
 {
     uint64_t v;
     ck_assert(parse("007", 7, &v) && v == 7);
@@ -21,9 +21,8 @@ START_TEST(a_number_is_only_digits_up_to_its_maximum)
     ck_assert(!parse("8", 7, &v));
     ck_assert(!parse("", 7, &v) && !parse("+1", 7, &v) && !parse("1 ", 99, &v));
 }
-END_TEST
 
-START_TEST(a_shift_stops_after_the_digits)
+TEST(a_shift_stops_after_the_digits)
 {
     const char *text = "12-9223372036854775808";
     int64_t v;
@@ -31,25 +30,12 @@ START_TEST(a_shift_stops_after_the_digits)
     ck_assert(!hs_number_shift(&text, 12, &v) && v == 0 && *text++ == '-');
     ck_assert(!hs_number_shift(&text, INT64_MAX, &v) && v == 0);
 }
-END_TEST
 
-START_TEST(hexadecimal_digits_are_lower_case_and_unterminated)
+TEST(hexadecimal_digits_are_lower_case_and_unterminated)
 {
     char text[] = "........";
     hs_hex_encode((const uint8_t *)"\x0f\xa1", 2, text);
     ck_assert_str_eq(text, "0fa1....");
     ck_assert(hs_hex_random(text, 7));
     ck_assert_str_eq(text + strspn(text, "0123456789abcdef"), ".");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_digits");
-    TCase *t = tcase_create("digits");
-    tcase_add_test(t, a_number_is_only_digits_up_to_its_maximum);
-    tcase_add_test(t, a_shift_stops_after_the_digits);
-    tcase_add_test(t, hexadecimal_digits_are_lower_case_and_unterminated);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

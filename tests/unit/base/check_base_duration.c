@@ -46,30 +46,17 @@ static const struct {
     {"999999999999d", -1},
 };
 
-START_TEST(a_text_has_its_exact_length_or_is_invalid)
+TEST(a_text_has_its_exact_length_or_is_invalid, .loops = ROWS(cases))
 {
     int64_t us;
     bool is_valid = hs_duration_parse(cases[_i].text, S, &us);
     ck_assert_int_eq(is_valid ? us : -1, cases[_i].us);
 }
-END_TEST
 
-START_TEST(a_bare_number_counts_in_the_callers_unit)
+TEST(a_bare_number_counts_in_the_callers_unit)
 {
     int64_t us;
     ck_assert(hs_duration_parse("15", HS_US_PER_MS, &us));
     ck_assert_int_eq(us, 15000);
     ck_assert(!hs_duration_parse("15", 0, &us));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_duration");
-    TCase *t = tcase_create("duration");
-    tcase_add_loop_test(t, a_text_has_its_exact_length_or_is_invalid, 0,
-                        (int)(sizeof(cases) / sizeof(cases[0])));
-    tcase_add_test(t, a_bare_number_counts_in_the_callers_unit);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -34,7 +34,7 @@ static const struct {
     {"redis://u:p,@/@a:1,rediss://u:p@b:2,c:3", "a:1 b:2 c:3"},
 };
 
-START_TEST(a_list_is_read_address_by_address)
+TEST(a_list_is_read_address_by_address, .loops = COUNT(lists))
 {
     char all[1024] = "", one[HS_ENDPOINT_TEXT_LEN];
     struct hs_endpoint e;
@@ -46,7 +46,6 @@ START_TEST(a_list_is_read_address_by_address)
     }
     ck_assert_str_eq(all, lists[_i].read_as);
 }
-END_TEST
 
 static const struct {
     const char *text, *cause;
@@ -64,16 +63,15 @@ static const struct {
     {"redis://a/x", "no options"},   {"redis://:a%00b@a", "%00"},
 };
 
-START_TEST(a_refusal_names_its_cause)
+TEST(a_refusal_names_its_cause, .loops = COUNT(refusals))
 {
     struct hs_endpoint e;
     const char *why = hs_endpoint_parse(refusals[_i].text, 6379, &e);
     ck_assert_ptr_nonnull(why);
     ck_assert_msg(strstr(why, refusals[_i].cause) != NULL, "%s", why);
 }
-END_TEST
 
-START_TEST(a_url_has_credentials_and_a_transport)
+TEST(a_url_has_credentials_and_a_transport)
 {
     struct hs_endpoint e;
     ck_assert_ptr_null(hs_endpoint_parse("rediss://op%40s:a:b%2f@%z@db:1", 0, &e));
@@ -85,9 +83,8 @@ START_TEST(a_url_has_credentials_and_a_transport)
     ck_assert_str_eq(e.password, "secret");
     ck_assert(!e.uses_tls);
 }
-END_TEST
 
-START_TEST(a_required_port_is_the_last_group_of_a_bare_ipv6_address)
+TEST(a_required_port_is_the_last_group_of_a_bare_ipv6_address)
 {
     struct hs_endpoint e;
     ck_assert_ptr_null(hs_endpoint_parse("::1:7000", 0, &e));
@@ -99,9 +96,8 @@ START_TEST(a_required_port_is_the_last_group_of_a_bare_ipv6_address)
     ck_assert(e.is_ambiguous);
     ck_assert(!e.has_port);
 }
-END_TEST
 
-START_TEST(a_host_name_has_at_most_255_characters)
+TEST(a_host_name_has_at_most_255_characters)
 {
     char name[HS_ENDPOINT_HOST_LEN + 1] = "";
     struct hs_endpoint e;
@@ -109,18 +105,4 @@ START_TEST(a_host_name_has_at_most_255_characters)
     ck_assert_ptr_nonnull(hs_endpoint_parse(name, 1, &e));
     ck_assert_ptr_null(hs_endpoint_parse(name + 1, 1, &e));
     ck_assert_str_eq(e.host, name + 1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_endpoint");
-    TCase *t = tcase_create("endpoint");
-    tcase_add_loop_test(t, a_list_is_read_address_by_address, 0, COUNT(lists));
-    tcase_add_loop_test(t, a_refusal_names_its_cause, 0, COUNT(refusals));
-    tcase_add_test(t, a_url_has_credentials_and_a_transport);
-    tcase_add_test(t, a_required_port_is_the_last_group_of_a_bare_ipv6_address);
-    tcase_add_test(t, a_host_name_has_at_most_255_characters);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -19,7 +19,7 @@ static const struct {
     {"\xffx\xc3", "?x?", "\"\\ufffdx\\ufffd\"", "%FFx%C3"},
 };
 
-START_TEST(each_destination_gets_its_own_form)
+TEST(each_destination_gets_its_own_form, .loops = ROWS(cases))
 {
     char out[64], back[64];
     const char *text = cases[_i].text;
@@ -37,25 +37,12 @@ START_TEST(each_destination_gets_its_own_form)
     hs_percent_decode(out, n, back, sizeof(back));
     ck_assert_str_eq(back, text);
 }
-END_TEST
 
-START_TEST(a_small_buffer_never_holds_half_an_escape)
+TEST(a_small_buffer_never_holds_half_an_escape)
 {
     char out[4];
     ck_assert_uint_eq(hs_percent_encode("a b", out, sizeof(out)), 1);
     ck_assert_uint_eq(hs_percent_encode(" b", out, sizeof(out)), 3);
     ck_assert_uint_eq(hs_percent_decode("%41", 2, out, sizeof(out)), 2);
     ck_assert_str_eq(out, "%4");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_escape");
-    TCase *t = tcase_create("escape");
-    tcase_add_loop_test(t, each_destination_gets_its_own_form, 0,
-                        (int)(sizeof(cases) / sizeof(cases[0])));
-    tcase_add_test(t, a_small_buffer_never_holds_half_an_escape);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

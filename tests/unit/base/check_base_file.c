@@ -52,24 +52,22 @@ static void expect(const char *text)
     close(fd);
 }
 
-START_TEST(a_save_replaces_the_whole_file)
+TEST(a_save_replaces_the_whole_file)
 {
     ck_assert_int_eq(save("a longer text"), 0);
     ck_assert_int_eq(save("short"), 0);
     expect("short");
 }
-END_TEST
 
-START_TEST(a_full_disk_keeps_the_previous_file)
+TEST(a_full_disk_keeps_the_previous_file)
 {
     ck_assert_int_eq(save("old"), 0);
     ck_assert_int_eq(symlink("/dev/full", temporary), 0);
     ck_assert_int_eq(save("new"), -ENOSPC);
     expect("old");
 }
-END_TEST
 
-START_TEST(a_file_is_not_missing_during_its_first_save)
+TEST(a_file_is_not_missing_during_its_first_save)
 {
     struct hs_save *s;
     eventfd_t rung;
@@ -92,16 +90,5 @@ START_TEST(a_file_is_not_missing_during_its_first_save)
     close(reader);
     close(done);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("save");
-    TCase *t = tcase_create("save");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_save_replaces_the_whole_file);
-    tcase_add_test(t, a_full_disk_keeps_the_previous_file);
-    tcase_add_test(t, a_file_is_not_missing_during_its_first_save);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -53,7 +53,7 @@ static struct sum *start(int input)
     return s;
 }
 
-START_TEST(the_result_lasts_until_the_release)
+TEST(the_result_lasts_until_the_release)
 {
     struct sum *s = start(6);
     ck_assert(!hs_job_is_done(&s->job));
@@ -64,7 +64,6 @@ START_TEST(the_result_lasts_until_the_release)
     hs_job_release(&s->job);
     sem_wait(&freed);
 }
-END_TEST
 
 static struct sum *give(struct hs_worker *w, int input)
 {
@@ -86,7 +85,7 @@ static void forbid_threads(void)
     ck_assert_ptr_null(hs_worker_create("refused"));
 }
 
-START_TEST(a_worker_runs_every_job_with_or_without_further_threads)
+TEST(a_worker_runs_every_job_with_or_without_further_threads, .loops = 2)
 {
     struct hs_worker *w = hs_worker_create("worker");
     if (_i == 1)
@@ -103,9 +102,8 @@ START_TEST(a_worker_runs_every_job_with_or_without_further_threads)
         sem_wait(&freed);
     }
 }
-END_TEST
 
-START_TEST(a_muted_job_ends_without_a_notification)
+TEST(a_muted_job_ends_without_a_notification)
 {
     struct sum *s = start(1);
     hs_job_mute(&s->job);
@@ -116,10 +114,9 @@ START_TEST(a_muted_job_ends_without_a_notification)
     sem_wait(&freed);
     ck_assert_int_eq(sem_trywait(&notified), -1);
 }
-END_TEST
 
 /* Even rounds abandon a hanging job. Odd rounds race with the job's end. */
-START_TEST(an_abandoned_job_is_freed_once_and_notifies_nobody_later)
+TEST(an_abandoned_job_is_freed_once_and_notifies_nobody_later)
 {
     for (int round = 0; round < 200; round++) {
         struct sum *s = start(round);
@@ -137,14 +134,13 @@ START_TEST(an_abandoned_job_is_freed_once_and_notifies_nobody_later)
         ck_assert(sem_trywait(&notified) == -1 && sem_trywait(&freed) == -1);
     }
 }
-END_TEST
 
 /* These names need no name server. */
 static const struct {
     const char *name, *ip;
 } names[] = {{"127.1", "127.0.0.1"}, {"0:0::1", "::1"}, {"", NULL}};
 
-START_TEST(a_look_up_is_collected_once)
+TEST(a_look_up_is_collected_once, .loops = ROWS(names))
 {
     struct hs_addresses found;
     struct hs_lookup *l = hs_lookup_begin(names[_i].name);
@@ -157,19 +153,5 @@ START_TEST(a_look_up_is_collected_once)
     ck_assert_pstr_eq(found.n > 0 ? found.ips[0] : NULL, names[_i].ip);
     hs_free(found.ips);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base_job");
-    TCase *t = tcase_create("job");
-    tcase_set_timeout(t, 60);
-    tcase_add_checked_fixture(t, setup, NULL);
-    tcase_add_test(t, the_result_lasts_until_the_release);
-    tcase_add_loop_test(t, a_worker_runs_every_job_with_or_without_further_threads, 0, 2);
-    tcase_add_test(t, a_muted_job_ends_without_a_notification);
-    tcase_add_test(t, an_abandoned_job_is_freed_once_and_notifies_nobody_later);
-    tcase_add_loop_test(t, a_look_up_is_collected_once, 0, (int)(sizeof(names) / sizeof(names[0])));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .timeout_s = 60);

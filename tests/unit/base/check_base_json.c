@@ -11,7 +11,7 @@ static void teardown(void)
     hs_buffer_free(&out);
 }
 
-START_TEST(commas_separate_values_at_each_depth)
+TEST(commas_separate_values_at_each_depth)
 {
     hs_json_open(&out, NULL, '{');
     hs_json_open(&out, "a", '[');
@@ -32,7 +32,6 @@ START_TEST(commas_separate_values_at_each_depth)
     ck_assert_str_eq(out.p, "{\"a\":[-1,\"[\",{},null,\"<\\\"\"],\"b\":0.5,"
                             "\"\\\"\":18446744073709551615,\"\":false,\"e\":\"\\u0000\"}");
 }
-END_TEST
 
 static const struct {
     const char *text, *json;
@@ -46,12 +45,11 @@ static const struct {
     {"\xed\xa0\x80z", "\"\\ufffd\\ufffd\\ufffdz\""},
 };
 
-START_TEST(a_string_is_escaped_and_invalid_utf8_is_replaced)
+TEST(a_string_is_escaped_and_invalid_utf8_is_replaced, .loops = ROWS(strings))
 {
     hs_json_string(&out, NULL, strings[_i].text);
     ck_assert_str_eq(out.p, strings[_i].json);
 }
-END_TEST
 
 /* By RFC 8259, and without markup. */
 static bool is_string(const char *p, size_t n)
@@ -71,7 +69,7 @@ static bool is_string(const char *p, size_t n)
     return p[0] == '"' && i == n - 1 && p[i] == '"';
 }
 
-START_TEST(any_bytes_give_a_valid_string)
+TEST(any_bytes_give_a_valid_string)
 {
     struct hs_prng random;
     char bytes[24];
@@ -86,9 +84,8 @@ START_TEST(any_bytes_give_a_valid_string)
             ck_abort_msg("%s", out.p);
     }
 }
-END_TEST
 
-START_TEST(a_full_buffer_fails)
+TEST(a_full_buffer_fails)
 {
     for (size_t size = 1; size <= sizeof("[\"a\\\\\",1]"); size++) {
         struct hs_buffer b = hs_buffer_fixed(malloc(size), size);
@@ -100,18 +97,5 @@ START_TEST(a_full_buffer_fails)
         free(b.p);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base_json");
-    TCase *t = tcase_create("json");
-    tcase_add_checked_fixture(t, NULL, teardown);
-    tcase_add_test(t, commas_separate_values_at_each_depth);
-    tcase_add_loop_test(t, a_string_is_escaped_and_invalid_utf8_is_replaced, 0,
-                        (int)(sizeof(strings) / sizeof(strings[0])));
-    tcase_add_test(t, any_bytes_give_a_valid_string);
-    tcase_add_test(t, a_full_buffer_fails);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.teardown = teardown);

@@ -47,7 +47,7 @@ static const struct {
     {"\",\"level\":\"warning", "\",\"level\":\"warning", "\\\",\\\"level\\\":\\\"warning", NULL},
 };
 
-START_TEST(a_text_cannot_leave_its_place)
+TEST(a_text_cannot_leave_its_place, .loops = ROWS(texts))
 {
     char expected[512];
     const char *json = texts[_i].json != NULL ? texts[_i].json : texts[_i].quoted;
@@ -62,9 +62,8 @@ START_TEST(a_text_cannot_leave_its_place)
              json, json);
     ck_assert_str_eq(strstr(buf, ",\"node\":"), expected);
 }
-END_TEST
 
-START_TEST(time_level_process_and_role_come_first)
+TEST(time_level_process_and_role_come_first)
 {
     char expected[256];
     write_line(HS_LOG_PLAIN, "hi", NULL);
@@ -82,9 +81,8 @@ START_TEST(time_level_process_and_role_come_first)
              (int)getpid());
     ck_assert_str_eq(buf, expected);
 }
-END_TEST
 
-START_TEST(a_long_line_loses_its_end_and_keeps_its_form)
+TEST(a_long_line_loses_its_end_and_keeps_its_form)
 {
     static char text[3000], name[300];
     memset(text, '"', sizeof(text) - 1);
@@ -103,27 +101,12 @@ START_TEST(a_long_line_loses_its_end_and_keeps_its_form)
     write_line(HS_LOG_LOGFMT, text, name);
     ck_assert_int_eq(buf[strlen(buf) - 1], '"');
 }
-END_TEST
 
-START_TEST(fields_full_of_escapes_leave_room_for_the_message)
+TEST(fields_full_of_escapes_leave_room_for_the_message)
 {
     static char name[300];
     memset(name, '\x01', sizeof(name) - 1);
     write_line(HS_LOG_JSON, "hi", name);
     ck_assert_str_eq(strstr(buf, "\\u0001\","), "\\u0001\",\"msg\":\"hi\"}");
     ck_assert_uint_lt(strlen(buf), 300);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_line");
-    TCase *t = tcase_create("line");
-    tcase_add_loop_test(t, a_text_cannot_leave_its_place, 0,
-                        (int)(sizeof(texts) / sizeof(texts[0])));
-    tcase_add_test(t, time_level_process_and_role_come_first);
-    tcase_add_test(t, a_long_line_loses_its_end_and_keeps_its_form);
-    tcase_add_test(t, fields_full_of_escapes_leave_room_for_the_message);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

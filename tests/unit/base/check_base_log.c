@@ -44,7 +44,7 @@ static int read_lines(const char *file, char *last, size_t n)
     return lines_n;
 }
 
-START_TEST(a_line_has_the_stock_form)
+TEST(a_line_has_the_stock_form)
 {
     static const char SIGNS[] = ".-*#";
     char last[2048], pattern[256];
@@ -64,9 +64,8 @@ START_TEST(a_line_has_the_stock_form)
         regfree(&re);
     }
 }
-END_TEST
 
-START_TEST(the_time_is_local_time)
+TEST(the_time_is_local_time)
 {
     char last[2048], expected[64];
     struct hs_now now;
@@ -82,9 +81,8 @@ START_TEST(the_time_is_local_time)
              (int)(minutes % 60));
     ck_assert_ptr_nonnull(strstr(last, expected));
 }
-END_TEST
 
-START_TEST(lines_below_the_level_are_not_written)
+TEST(lines_below_the_level_are_not_written)
 {
     char last[2048];
 
@@ -95,9 +93,8 @@ START_TEST(lines_below_the_level_are_not_written)
     hs_log(HS_LOG_WARNING, "nor this");
     ck_assert_int_eq(read_lines(path, last, sizeof(last)), 1);
 }
-END_TEST
 
-START_TEST(a_long_line_is_cut_at_one_kibibyte)
+TEST(a_long_line_is_cut_at_one_kibibyte)
 {
     char text[3000], last[4096];
 
@@ -108,9 +105,8 @@ START_TEST(a_long_line_is_cut_at_one_kibibyte)
     ck_assert_uint_eq(strlen(last), 1024);
     ck_assert_int_eq(last[1023], '\n');
 }
-END_TEST
 
-START_TEST(a_quoted_line_break_cannot_forge_a_line)
+TEST(a_quoted_line_break_cannot_forge_a_line)
 {
     char last[2048];
 
@@ -118,9 +114,8 @@ START_TEST(a_quoted_line_break_cannot_forge_a_line)
     ck_assert_int_eq(read_lines(path, last, sizeof(last)), 1);
     ck_assert_ptr_nonnull(strstr(last, "hello?1:M all is well?[31m\n"));
 }
-END_TEST
 
-START_TEST(after_a_rotation_reopen_goes_on_in_a_new_file)
+TEST(after_a_rotation_reopen_goes_on_in_a_new_file)
 {
     char last[2048];
 
@@ -136,9 +131,8 @@ START_TEST(after_a_rotation_reopen_goes_on_in_a_new_file)
     ck_assert_int_eq(read_lines(path, last, sizeof(last)), 1);
     ck_assert_ptr_nonnull(strstr(last, "three"));
 }
-END_TEST
 
-START_TEST(a_file_that_cannot_be_opened_again_is_told_in_the_old_one)
+TEST(a_file_that_cannot_be_opened_again_is_told_in_the_old_one)
 {
     char last[2048];
 
@@ -154,9 +148,8 @@ START_TEST(a_file_that_cannot_be_opened_again_is_told_in_the_old_one)
     ck_assert_int_eq(read_lines(rotated, last, sizeof(last)), 2);
     rmdir(path);
 }
-END_TEST
 
-START_TEST(a_path_that_cannot_be_opened_leaves_the_old_log)
+TEST(a_path_that_cannot_be_opened_leaves_the_old_log)
 {
     char last[2048];
 
@@ -164,7 +157,6 @@ START_TEST(a_path_that_cannot_be_opened_leaves_the_old_log)
     hs_log(HS_LOG_WARNING, "still here");
     ck_assert_int_eq(read_lines(path, last, sizeof(last)), 1);
 }
-END_TEST
 
 /* Lines that are there, and those that are told to be lost. */
 static unsigned count(const char *text, unsigned *lost)
@@ -194,7 +186,7 @@ static void log_more_than_fits(void)
         hs_log(HS_LOG_WARNING, "%s", text);
 }
 
-START_TEST(who_stops_reading_loses_lines_and_holds_up_nobody)
+TEST(who_stops_reading_loses_lines_and_holds_up_nobody)
 {
     static char got[2 * 1024 * 1024];
     char pipe_path[80];
@@ -217,10 +209,9 @@ START_TEST(who_stops_reading_loses_lines_and_holds_up_nobody)
     ck_assert_ptr_nonnull(strstr(strstr(got, "were dropped"), "read again\n"));
     close(reader);
 }
-END_TEST
 
 /* It says that it has room, and then takes half a line. */
-START_TEST(a_terminal_that_nobody_reads_holds_up_nobody)
+TEST(a_terminal_that_nobody_reads_holds_up_nobody)
 {
     static char got[2 * 1024 * 1024];
     unsigned lost;
@@ -242,7 +233,6 @@ START_TEST(a_terminal_that_nobody_reads_holds_up_nobody)
     ck_assert_uint_gt(lost, 0);
     close(reader);
 }
-END_TEST
 
 enum { WRITERS_N = 4, LINES_N = 2000 };
 
@@ -253,7 +243,7 @@ static void *write_lines(void *arg)
     return NULL;
 }
 
-START_TEST(threads_and_rotations_mix_no_line_and_lose_none_untold)
+TEST(threads_and_rotations_mix_no_line_and_lose_none_untold)
 {
     static char got[2 * 1024 * 1024];
     pthread_t writers[WRITERS_N];
@@ -286,26 +276,5 @@ START_TEST(threads_and_rotations_mix_no_line_and_lose_none_untold)
     }
     ck_assert_uint_eq(lines_n, WRITERS_N * LINES_N + 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base log");
-    TCase *tc = tcase_create("log");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_line_has_the_stock_form);
-    tcase_add_test(tc, the_time_is_local_time);
-    tcase_add_test(tc, lines_below_the_level_are_not_written);
-    tcase_add_test(tc, a_long_line_is_cut_at_one_kibibyte);
-    tcase_add_test(tc, a_quoted_line_break_cannot_forge_a_line);
-    tcase_add_test(tc, after_a_rotation_reopen_goes_on_in_a_new_file);
-    tcase_add_test(tc, a_file_that_cannot_be_opened_again_is_told_in_the_old_one);
-    tcase_add_test(tc, a_path_that_cannot_be_opened_leaves_the_old_log);
-    tcase_add_test(tc, who_stops_reading_loses_lines_and_holds_up_nobody);
-    tcase_add_test(tc, a_terminal_that_nobody_reads_holds_up_nobody);
-    tcase_add_test(tc, threads_and_rotations_mix_no_line_and_lose_none_untold);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -26,7 +26,7 @@ static const struct {
     {"at 10.0.0.1:1@2: and a:1@2,b:3@4 or +@read?", "at 10.0.0.1:1@2: and a:1@2,b:3@4 or +@read?"},
 };
 
-START_TEST(credentials_are_masked_and_other_text_is_kept)
+TEST(credentials_are_masked_and_other_text_is_kept, .loops = COUNT(messages))
 {
     char out[128];
     ck_assert_str_eq(hs_redact(messages[_i].text, out, sizeof(out)), messages[_i].shown);
@@ -36,7 +36,6 @@ START_TEST(credentials_are_masked_and_other_text_is_kept)
         ck_assert_mem_eq(out, messages[_i].shown, strlen(out));
     }
 }
-END_TEST
 
 static const char *read_as_file(const char *bytes, size_t n, char password[HS_PASSWORD_LEN])
 {
@@ -49,7 +48,7 @@ static const char *read_as_file(const char *bytes, size_t n, char password[HS_PA
     return why;
 }
 
-START_TEST(a_byte_order_mark_and_line_ends_are_not_part_of_the_password)
+TEST(a_byte_order_mark_and_line_ends_are_not_part_of_the_password)
 {
     static const char *const files[] = {" a b ", " a b \n", "\xef\xbb\xbf a b \r\n \t\r\n"};
     char password[HS_PASSWORD_LEN];
@@ -60,9 +59,8 @@ START_TEST(a_byte_order_mark_and_line_ends_are_not_part_of_the_password)
     ck_assert_ptr_null(read_as_file("\xff\xfex\0\r\0\n\0", 8, password));
     ck_assert_str_eq(password, "x");
 }
-END_TEST
 
-START_TEST(a_file_without_exactly_one_password_is_refused)
+TEST(a_file_without_exactly_one_password_is_refused)
 {
     static char password[HS_PASSWORD_LEN], longest[HS_PASSWORD_LEN];
     memset(longest, 'x', sizeof(longest));
@@ -73,16 +71,4 @@ START_TEST(a_file_without_exactly_one_password_is_refused)
     ck_assert_ptr_nonnull(strstr(hs_password_parse("x\0", 2, password), "NUL"));
     ck_assert_ptr_nonnull(strstr(hs_password_read("/", password), "directory"));
     ck_assert_ptr_nonnull(strstr(hs_password_read("/dev/zero", password), "NUL"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_password");
-    TCase *t = tcase_create("password");
-    tcase_add_loop_test(t, credentials_are_masked_and_other_text_is_kept, 0, COUNT(messages));
-    tcase_add_test(t, a_byte_order_mark_and_line_ends_are_not_part_of_the_password);
-    tcase_add_test(t, a_file_without_exactly_one_password_is_refused);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -4,7 +4,7 @@
 
 #include "hearsay/base.h"
 
-START_TEST(the_generator_is_the_published_one)
+TEST(the_generator_is_the_published_one)
 {
     /* xoshiro256** from the state {1, 2, 3, 4}. */
     static const uint64_t EXPECTED[] = {11520, 0, 1509978240, 1215971899390074240};
@@ -13,9 +13,8 @@ START_TEST(the_generator_is_the_published_one)
     for (int i = 0; i < 4; i++)
         ck_assert_uint_eq(hs_prng_next(&r), EXPECTED[i]);
 }
-END_TEST
 
-START_TEST(the_seed_is_spread_by_splitmix64)
+TEST(the_seed_is_spread_by_splitmix64)
 {
     struct hs_prng r;
 
@@ -23,9 +22,8 @@ START_TEST(the_seed_is_spread_by_splitmix64)
     ck_assert_uint_eq(r.s[0], 0xE220A8397B1DCDAFu);
     ck_assert_uint_eq(r.s[1], 0x6E789E6AA1B965F4u);
 }
-END_TEST
 
-START_TEST(equal_seeds_agree_and_neighbours_do_not)
+TEST(equal_seeds_agree_and_neighbours_do_not)
 {
     struct hs_prng a, b, c;
 
@@ -38,9 +36,8 @@ START_TEST(equal_seeds_agree_and_neighbours_do_not)
         ck_assert_uint_ne(x, hs_prng_next(&c));
     }
 }
-END_TEST
 
-START_TEST(below_stays_below_and_reaches_everything)
+TEST(below_stays_below_and_reaches_everything)
 {
     static const uint32_t BOUNDS[] = {1, 2, 3, 10, 64, 1000};
     struct hs_prng r;
@@ -60,18 +57,4 @@ START_TEST(below_stays_below_and_reaches_everything)
     }
     for (int i = 0; i < 1000; i++)
         ck_assert_uint_lt(hs_prng_below(&r, UINT32_MAX), UINT32_MAX);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base prng");
-    TCase *tc = tcase_create("prng");
-
-    tcase_add_test(tc, the_generator_is_the_published_one);
-    tcase_add_test(tc, the_seed_is_spread_by_splitmix64);
-    tcase_add_test(tc, equal_seeds_agree_and_neighbours_do_not);
-    tcase_add_test(tc, below_stays_below_and_reaches_everything);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

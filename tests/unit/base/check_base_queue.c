@@ -33,7 +33,7 @@ static void expect(int number, size_t n)
     base_queue_remove_first();
 }
 
-START_TEST(lines_of_all_lengths_stay_whole_wherever_they_lie)
+TEST(lines_of_all_lengths_stay_whole_wherever_they_lie)
 {
     enum { LINES_N = 4000 }; /* two megabytes: past the end of the ring at many places */
     size_t n;
@@ -45,9 +45,8 @@ START_TEST(lines_of_all_lengths_stay_whole_wherever_they_lie)
     base_queue_remove_first();
     ck_assert_ptr_null(base_queue_first(&n));
 }
-END_TEST
 
-START_TEST(a_full_queue_refuses_until_a_line_is_gone)
+TEST(a_full_queue_refuses_until_a_line_is_gone)
 {
     char line[BASE_LINE_MAX] = "x";
     size_t n;
@@ -65,7 +64,6 @@ START_TEST(a_full_queue_refuses_until_a_line_is_gone)
     ck_assert(base_queue_is_past(end));
     ck_assert_ptr_nonnull(base_queue_first(&n)); /* it came after the end was noted */
 }
-END_TEST
 
 enum { THREADS_N = 4, LINES_N = 20000 };
 
@@ -81,7 +79,7 @@ static void *add_lines(void *arg)
     return NULL;
 }
 
-START_TEST(each_threads_lines_come_in_its_order_and_none_is_lost)
+TEST(each_threads_lines_come_in_its_order_and_none_is_lost)
 {
     pthread_t threads[THREADS_N];
     int numbers[THREADS_N] = {0, 1, 2, 3}, next[THREADS_N] = {0};
@@ -108,17 +106,5 @@ START_TEST(each_threads_lines_come_in_its_order_and_none_is_lost)
     for (int i = 0; i < THREADS_N; i++)
         pthread_join(threads[i], NULL);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base queue");
-    TCase *tc = tcase_create("queue");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, lines_of_all_lengths_stay_whole_wherever_they_lie);
-    tcase_add_test(tc, a_full_queue_refuses_until_a_line_is_gone);
-    tcase_add_test(tc, each_threads_lines_come_in_its_order_and_none_is_lost);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

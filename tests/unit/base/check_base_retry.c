@@ -9,7 +9,7 @@
 
 static struct hs_retry_failure found[HS_RETRY_SERIES_MAX];
 
-START_TEST(only_a_series_that_lasts_is_shown_and_only_until_it_ends)
+TEST(only_a_series_that_lasts_is_shown_and_only_until_it_ends)
 {
     int64_t began_at = hs_clock().mono.ms;
     int tries_n = 0;
@@ -26,9 +26,8 @@ START_TEST(only_a_series_that_lasts_is_shown_and_only_until_it_ends)
     poll(NULL, 0, 3000);
     ck_assert_uint_eq(hs_retry_lasting(found), 0);
 }
-END_TEST
 
-START_TEST(a_full_table_keeps_the_most_recent_series)
+TEST(a_full_table_keeps_the_most_recent_series)
 {
     static char tasks[HS_RETRY_SERIES_MAX + 1][2];
     for (int i = 0; i <= HS_RETRY_SERIES_MAX; i++) {
@@ -40,17 +39,10 @@ START_TEST(a_full_table_keeps_the_most_recent_series)
         hs_retry_note(tasks[i], EIO);
     ck_assert_uint_eq(hs_retry_lasting(found), HS_RETRY_SERIES_MAX);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
-    Suite *s = suite_create("base retry");
-    TCase *tc = tcase_create("retry");
-
     hs_log_set_level(HS_LOG_NOTHING);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, only_a_series_that_lasts_is_shown_and_only_until_it_ends);
-    tcase_add_test(tc, a_full_table_keeps_the_most_recent_series);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .timeout_s = 60);

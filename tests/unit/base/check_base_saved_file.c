@@ -67,7 +67,7 @@ static void expect(const char *text)
     ck_assert_str_eq(got, text);
 }
 
-START_TEST(only_the_earliest_mark_causes_a_save)
+TEST(only_the_earliest_mark_causes_a_save)
 {
     ck_assert_int_eq(hs_saved_file_step(&file, 10), INT64_MAX);
     hs_saved_file_mark(&file, 30);
@@ -80,9 +80,8 @@ START_TEST(only_the_earliest_mark_causes_a_save)
     ck_assert(writes_n == 1 && ends_n == 1 && last_err == 0);
     expect("first");
 }
-END_TEST
 
-START_TEST(a_change_during_a_save_follows_after_the_gap)
+TEST(a_change_during_a_save_follows_after_the_gap)
 {
     file.gap_ms = 100;
     hs_saved_file_mark(&file, 0);
@@ -95,9 +94,8 @@ START_TEST(a_change_during_a_save_follows_after_the_gap)
     ck_assert_int_eq(step_after_save(120), INT64_MAX);
     expect("second");
 }
-END_TEST
 
-START_TEST(a_failed_save_is_repeated_only_with_a_pause)
+TEST(a_failed_save_is_repeated_only_with_a_pause, .loops = 2)
 {
     file.retry_ms = _i == 0 ? 0 : 1000;
     ck_assert_int_eq(symlink("/dev/full", temporary), 0); /* the failure removes the link */
@@ -112,9 +110,8 @@ START_TEST(a_failed_save_is_repeated_only_with_a_pause)
     ck_assert_int_eq(file.error, 0);
     expect("first");
 }
-END_TEST
 
-START_TEST(nothing_is_saved_without_a_path_or_a_text)
+TEST(nothing_is_saved_without_a_path_or_a_text, .loops = 2)
 {
     *(_i == 0 ? &file.path : &state) = NULL;
     hs_saved_file_mark(&file, 0);
@@ -122,9 +119,8 @@ START_TEST(nothing_is_saved_without_a_path_or_a_text)
     hs_saved_file_finish(&file, (hs_mono){INT64_MAX});
     ck_assert(writes_n == 0 && ends_n == 0);
 }
-END_TEST
 
-START_TEST(the_finish_saves_the_last_change_despite_any_delay)
+TEST(the_finish_saves_the_last_change_despite_any_delay)
 {
     file.gap_ms = INT32_MAX;
     hs_saved_file_mark(&file, 0);
@@ -135,9 +131,8 @@ START_TEST(the_finish_saves_the_last_change_despite_any_delay)
     ck_assert(writes_n == 2 && ends_n == 2);
     expect("last");
 }
-END_TEST
 
-START_TEST(the_finish_abandons_a_hung_save_at_the_deadline)
+TEST(the_finish_abandons_a_hung_save_at_the_deadline)
 {
     ck_assert_int_eq(mkfifo(temporary, 0600), 0);
     hs_saved_file_mark(&file, 0);
@@ -152,20 +147,5 @@ START_TEST(the_finish_abandons_a_hung_save_at_the_deadline)
         usleep(1000);
     close(reader);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base_saved_file");
-    TCase *t = tcase_create("saved_file");
-    tcase_set_timeout(t, 60);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, only_the_earliest_mark_causes_a_save);
-    tcase_add_test(t, a_change_during_a_save_follows_after_the_gap);
-    tcase_add_loop_test(t, a_failed_save_is_repeated_only_with_a_pause, 0, 2);
-    tcase_add_loop_test(t, nothing_is_saved_without_a_path_or_a_text, 0, 2);
-    tcase_add_test(t, the_finish_saves_the_last_change_despite_any_delay);
-    tcase_add_test(t, the_finish_abandons_a_hung_save_at_the_deadline);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60);

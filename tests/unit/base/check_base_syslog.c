@@ -71,7 +71,7 @@ static void expect(int priority, const char *text)
     ck_assert_str_eq(got + strlen(head) + 15, tail);
 }
 
-START_TEST(lines_have_facility_priority_name_and_text)
+TEST(lines_have_facility_priority_name_and_text)
 {
     syslogd_start();
     ck_assert_int_eq(base_syslog_open(path, "node-7", LOG_LOCAL3), 0);
@@ -88,17 +88,15 @@ START_TEST(lines_have_facility_priority_name_and_text)
     hs_log(HS_LOG_NOTICE, "below the level");
     ck_assert_str_eq(received(), "");
 }
-END_TEST
 
-START_TEST(without_the_switch_nothing_is_sent)
+TEST(without_the_switch_nothing_is_sent)
 {
     syslogd_start();
     hs_log(HS_LOG_WARNING, "x");
     ck_assert_str_eq(received(), "");
 }
-END_TEST
 
-START_TEST(a_syslog_daemon_may_come_later_and_come_again)
+TEST(a_syslog_daemon_may_come_later_and_come_again)
 {
     ck_assert_int_eq(base_syslog_open(path, "node-7", LOG_USER), -ENOENT);
     hs_log(HS_LOG_WARNING, "lost");
@@ -111,18 +109,16 @@ START_TEST(a_syslog_daemon_may_come_later_and_come_again)
     hs_log(HS_LOG_WARNING, "second");
     expect(LOG_USER | LOG_WARNING, "second");
 }
-END_TEST
 
-START_TEST(a_syslog_daemon_that_reads_nothing_holds_nobody_up)
+TEST(a_syslog_daemon_that_reads_nothing_holds_nobody_up)
 {
     syslogd_start();
     base_syslog_open(path, "node-7", LOG_USER);
     for (int i = 0; i < 10000; i++) /* many times what a socket queues */
         hs_log(HS_LOG_WARNING, "x");
 }
-END_TEST
 
-START_TEST(the_longest_line_arrives)
+TEST(the_longest_line_arrives)
 {
     char text[2000];
 
@@ -135,19 +131,5 @@ START_TEST(the_longest_line_arrives)
     ck_assert_uint_gt(n, 950);
     ck_assert_uint_lt(n, 1280);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("base_syslog");
-    TCase *tc = tcase_create("syslog");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, lines_have_facility_priority_name_and_text);
-    tcase_add_test(tc, without_the_switch_nothing_is_sent);
-    tcase_add_test(tc, a_syslog_daemon_may_come_later_and_come_again);
-    tcase_add_test(tc, a_syslog_daemon_that_reads_nothing_holds_nobody_up);
-    tcase_add_test(tc, the_longest_line_arrives);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -38,7 +38,7 @@ static const struct {
     {"ab\n", 2, 0, 2, false},
 };
 
-START_TEST(a_file_has_a_mark_an_encoding_and_a_first_line)
+TEST(a_file_has_a_mark_an_encoding_and_a_first_line)
 {
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
         const char *text = files[i].text;
@@ -48,7 +48,6 @@ START_TEST(a_file_has_a_mark_an_encoding_and_a_first_line)
                       "file %zu", i);
     }
 }
-END_TEST
 
 static int read_as_file(const char *bytes, size_t n, size_t max, struct hs_buffer *out)
 {
@@ -82,7 +81,7 @@ static const struct {
     {BYTES("\xff\xfe\xfcx"), "\xff\xfe\xfcx"},
 };
 
-START_TEST(each_form_gives_utf8_without_a_mark)
+TEST(each_form_gives_utf8_without_a_mark, .loops = ROWS(forms))
 {
     struct hs_buffer text = {0};
     ck_assert_int_eq(read_as_file(forms[_i].bytes, forms[_i].n, forms[_i].n, &text), 0);
@@ -90,9 +89,8 @@ START_TEST(each_form_gives_utf8_without_a_mark)
     ck_assert_uint_eq(text.n, strlen(forms[_i].text));
     hs_buffer_free(&text);
 }
-END_TEST
 
-START_TEST(a_fault_has_its_errno)
+TEST(a_fault_has_its_errno)
 {
     static char large[10000];
     struct hs_buffer text = {0};
@@ -103,17 +101,4 @@ START_TEST(a_fault_has_its_errno)
     ck_assert_int_eq(hs_text_file_read("/", sizeof(large), &text), -EISDIR);
     ck_assert_int_eq(hs_text_file_read("", sizeof(large), &text), -ENOENT);
     hs_buffer_free(&text);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("base_text_file");
-    TCase *t = tcase_create("text_file");
-    tcase_add_test(t, a_file_has_a_mark_an_encoding_and_a_first_line);
-    tcase_add_loop_test(t, each_form_gives_utf8_without_a_mark, 0,
-                        (int)(sizeof(forms) / sizeof(forms[0])));
-    tcase_add_test(t, a_fault_has_its_errno);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -91,55 +91,48 @@ static void expect(enum fault f)
     }
 }
 
-START_TEST(a_right_message_has_no_fault)
+TEST(a_right_message_has_no_fault)
 {
     expect(FAULTS);
 }
-END_TEST
 
-START_TEST(another_sender_is_seen)
+TEST(another_sender_is_seen)
 {
     frame[HS_OFF_SENDER] = 'a';
     expect(BAD_SENDER);
 }
-END_TEST
 
-START_TEST(a_claimed_slot_is_seen)
+TEST(a_claimed_slot_is_seen)
 {
     hs_slot_set(frame + HS_OFF_SLOTS, 77);
     expect(BAD_SLOTS);
 }
-END_TEST
 
-START_TEST(an_epoch_that_goes_back_is_seen)
+TEST(an_epoch_that_goes_back_is_seen)
 {
     hs_put64(frame + HS_OFF_CURRENT_EPOCH, 2);
     expect(BAD_EPOCH);
 }
-END_TEST
 
-START_TEST(wrong_ports_are_seen)
+TEST(wrong_ports_are_seen)
 {
     hs_put16(frame + HS_OFF_CPORT, BUS_PORT + 1);
     expect(BAD_PORTS);
 }
-END_TEST
 
-START_TEST(a_role_it_does_not_have_is_seen)
+TEST(a_role_it_does_not_have_is_seen)
 {
     hs_put16(frame + HS_OFF_FLAGS, HS_NODE_SLAVE | HS_NODE_MYSELF);
     expect(BAD_FLAGS);
 }
-END_TEST
 
-START_TEST(too_few_entries_are_seen)
+TEST(too_few_entries_are_seen)
 {
     entries_n--;
     expect(BAD_COUNT);
 }
-END_TEST
 
-START_TEST(only_a_ping_on_the_targets_link_may_be_short)
+TEST(only_a_ping_on_the_targets_link_may_be_short)
 {
     conn.inbound = true;
     frame_type = HS_MSG_PING;
@@ -148,23 +141,21 @@ START_TEST(only_a_ping_on_the_targets_link_may_be_short)
     frame_type = HS_MSG_PONG;
     expect(BAD_COUNT);
 }
-END_TEST
 
-START_TEST(one_too_few_of_50_peers_is_chance)
+TEST(one_too_few_of_50_peers_is_chance, .setup = set_up_half, .teardown = tear_down)
 {
     entries_n--;
     expect(FAULTS);
 }
-END_TEST
 
-START_TEST(two_too_few_of_50_peers_are_seen)
+TEST(two_too_few_of_50_peers_are_seen, .setup = set_up_half, .teardown = tear_down)
 {
     entries_n -= 2;
     expect(BAD_COUNT);
 }
-END_TEST
 
-START_TEST(only_the_targets_link_may_announce_the_32_newest_members)
+TEST(only_the_targets_link_may_announce_the_32_newest_members, .setup = set_up_many,
+     .teardown = tear_down)
 {
     conn.inbound = true;
     entries_n = 32;
@@ -172,67 +163,58 @@ START_TEST(only_the_targets_link_may_announce_the_32_newest_members)
     conn.inbound = false;
     expect(BAD_COUNT);
 }
-END_TEST
 
-START_TEST(too_many_entries_are_seen)
+TEST(too_many_entries_are_seen)
 {
     memcpy(entry(entries_n), bench.world.entries + (size_t)99 * HS_GOSSIP_LEN, HS_GOSSIP_LEN);
     entries_n++;
     expect(BAD_COUNT);
 }
-END_TEST
 
-START_TEST(few_entries_are_right_while_the_cluster_forms)
+TEST(few_entries_are_right_while_the_cluster_forms)
 {
     atomic_store(&bench.phase, PHASE_FORM);
     entries_n = 1;
     expect(FAULTS);
 }
-END_TEST
 
-START_TEST(an_unknown_id_is_seen)
+TEST(an_unknown_id_is_seen)
 {
     entry(2)[HS_G_ID + 20] = 'z';
     expect(BAD_ENTRY_ID);
 }
-END_TEST
 
-START_TEST(a_wrong_address_is_seen)
+TEST(a_wrong_address_is_seen)
 {
     entry(1)[HS_G_IP + 2]++;
     expect(BAD_ENTRY_ADDRESS);
 }
-END_TEST
 
-START_TEST(a_wrong_port_is_seen)
+TEST(a_wrong_port_is_seen)
 {
     hs_put16(entry(1) + HS_G_PORT, 1);
     expect(BAD_ENTRY_ADDRESS);
 }
-END_TEST
 
-START_TEST(a_flag_that_is_never_gossiped_is_seen)
+TEST(a_flag_that_is_never_gossiped_is_seen)
 {
     hs_put16(entry(1) + HS_G_FLAGS, HS_NODE_MASTER | HS_NODE_HANDSHAKE);
     expect(BAD_ENTRY_FLAGS);
 }
-END_TEST
 
-START_TEST(a_node_named_twice_is_seen)
+TEST(a_node_named_twice_is_seen)
 {
     memcpy(entry(1), entry(0), HS_GOSSIP_LEN);
     expect(BAD_ENTRY_TWICE);
 }
-END_TEST
 
-START_TEST(a_living_peer_marked_fail_is_seen)
+TEST(a_living_peer_marked_fail_is_seen)
 {
     hs_put16(entry(0) + HS_G_FLAGS, HS_NODE_MASTER | HS_NODE_FAIL);
     expect(BAD_SUSPECT);
 }
-END_TEST
 
-START_TEST(a_dead_peer_may_be_suspected_beside_the_healthy_ones)
+TEST(a_dead_peer_may_be_suspected_beside_the_healthy_ones)
 {
     atomic_store(&bench.suspected[99], DEAD);
     memcpy(entry(entries_n), bench.world.entries + (size_t)99 * HS_GOSSIP_LEN, HS_GOSSIP_LEN);
@@ -240,7 +222,6 @@ START_TEST(a_dead_peer_may_be_suspected_beside_the_healthy_ones)
     entries_n++;
     expect(FAULTS);
 }
-END_TEST
 
 /* Checks a mesh frame with one item about this ID. Returns whether the frame may be read. */
 static bool check_item(uint16_t type, const uint8_t *id)
@@ -254,14 +235,13 @@ static bool check_item(uint16_t type, const uint8_t *id)
     return check_frame(&worker, &conn, &v);
 }
 
-START_TEST(a_mesh_frame_to_a_redis_peer_is_seen)
+TEST(a_mesh_frame_to_a_redis_peer_is_seen)
 {
     ck_assert(!check_item(HS_ITEM_MEMBER, bench.world.entries));
     ck_assert_uint_eq(worker.faults[BAD_FRAME], 1);
 }
-END_TEST
 
-START_TEST(only_records_of_known_members_are_right_in_the_mesh)
+TEST(only_records_of_known_members_are_right_in_the_mesh)
 {
     uint8_t stranger[HS_ID_LEN];
 
@@ -275,44 +255,5 @@ START_TEST(only_records_of_known_members_are_right_in_the_mesh)
     check_item(HS_ITEM_MEMBER, stranger);
     ck_assert_uint_eq(worker.faults[BAD_ENTRY_ID], 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("bench check");
-    TCase *t = tcase_create("fields");
-
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, a_right_message_has_no_fault);
-    tcase_add_test(t, another_sender_is_seen);
-    tcase_add_test(t, a_claimed_slot_is_seen);
-    tcase_add_test(t, an_epoch_that_goes_back_is_seen);
-    tcase_add_test(t, wrong_ports_are_seen);
-    tcase_add_test(t, a_role_it_does_not_have_is_seen);
-    tcase_add_test(t, too_few_entries_are_seen);
-    tcase_add_test(t, only_a_ping_on_the_targets_link_may_be_short);
-    tcase_add_test(t, too_many_entries_are_seen);
-    tcase_add_test(t, few_entries_are_right_while_the_cluster_forms);
-    tcase_add_test(t, an_unknown_id_is_seen);
-    tcase_add_test(t, a_wrong_address_is_seen);
-    tcase_add_test(t, a_wrong_port_is_seen);
-    tcase_add_test(t, a_flag_that_is_never_gossiped_is_seen);
-    tcase_add_test(t, a_node_named_twice_is_seen);
-    tcase_add_test(t, a_living_peer_marked_fail_is_seen);
-    tcase_add_test(t, a_dead_peer_may_be_suspected_beside_the_healthy_ones);
-    tcase_add_test(t, a_mesh_frame_to_a_redis_peer_is_seen);
-    tcase_add_test(t, only_records_of_known_members_are_right_in_the_mesh);
-    suite_add_tcase(s, t);
-
-    t = tcase_create("fifty peers");
-    tcase_add_checked_fixture(t, set_up_half, tear_down);
-    tcase_add_test(t, one_too_few_of_50_peers_is_chance);
-    tcase_add_test(t, two_too_few_of_50_peers_are_seen);
-    suite_add_tcase(s, t);
-
-    t = tcase_create("five hundred peers");
-    tcase_add_checked_fixture(t, set_up_many, tear_down);
-    tcase_add_test(t, only_the_targets_link_may_announce_the_32_newest_members);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down);

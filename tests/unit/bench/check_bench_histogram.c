@@ -16,7 +16,7 @@ static double quantile(double q)
     return histogram_quantile(&copy, q);
 }
 
-START_TEST(one_value_comes_back_within_a_32nd)
+TEST(one_value_comes_back_within_a_32nd)
 {
     for (uint64_t v = 1; v < 1ull << 39; v = v * 3 / 2 + 1) {
         memset((void *)&h, 0, sizeof(h));
@@ -25,9 +25,8 @@ START_TEST(one_value_comes_back_within_a_32nd)
         ck_assert_double_le(quantile(0.5), (double)v * 33 / 32 + 1);
     }
 }
-END_TEST
 
-START_TEST(quantiles_of_a_known_distribution_are_right)
+TEST(quantiles_of_a_known_distribution_are_right)
 {
     for (uint64_t v = 1; v <= 10000; v++)
         histogram_record(&h, v * 1000);
@@ -35,22 +34,19 @@ START_TEST(quantiles_of_a_known_distribution_are_right)
     ck_assert_double_eq_tol(quantile(0.99), 9.9e6, 9.9e6 / 30);
     ck_assert_double_eq_tol(quantile(1), 1e7, 1e7 / 30);
 }
-END_TEST
 
-START_TEST(what_is_longer_than_all_buckets_counts_as_the_longest)
+TEST(what_is_longer_than_all_buckets_counts_as_the_longest)
 {
     histogram_record(&h, UINT64_MAX);
     ck_assert_double_gt(quantile(1), 1e12);
 }
-END_TEST
 
-START_TEST(an_empty_histogram_has_no_quantiles)
+TEST(an_empty_histogram_has_no_quantiles)
 {
     ck_assert_double_eq(quantile(0.99), 0);
 }
-END_TEST
 
-START_TEST(a_difference_is_what_came_between)
+TEST(a_difference_is_what_came_between)
 {
     struct histogram_copy before = {0};
 
@@ -61,19 +57,4 @@ START_TEST(a_difference_is_what_came_between)
     histogram_subtract(&copy, &before);
     ck_assert_uint_eq(copy.total, 1);
     ck_assert_double_gt(histogram_quantile(&copy, 0.5), 900000);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("bench histogram");
-    TCase *t = tcase_create("histogram");
-
-    tcase_add_test(t, one_value_comes_back_within_a_32nd);
-    tcase_add_test(t, quantiles_of_a_known_distribution_are_right);
-    tcase_add_test(t, what_is_longer_than_all_buckets_counts_as_the_longest);
-    tcase_add_test(t, an_empty_histogram_has_no_quantiles);
-    tcase_add_test(t, a_difference_is_what_came_between);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

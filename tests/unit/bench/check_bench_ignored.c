@@ -28,20 +28,8 @@ static const struct {
     {{.mode = MODE_JOIN}, "fragmented", "services", TARGET_IN_CLUSTER},
 };
 
-START_TEST(a_run_ignores_the_options_of_other_modes)
+TEST(a_run_ignores_the_options_of_other_modes, .loops = ROWS(cases))
 {
     ck_assert(!mode_ignores(&cases[_i].run, cases[_i].target, cases[_i].used));
     ck_assert(mode_ignores(&cases[_i].run, cases[_i].target, cases[_i].ignored));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bench/ignored");
-    TCase *tc = tcase_create("ignored");
-
-    tcase_add_loop_test(tc, a_run_ignores_the_options_of_other_modes, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

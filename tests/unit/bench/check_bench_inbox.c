@@ -47,7 +47,7 @@ static const struct {
 } cases[] = {
     {{2, 5, 8}, 3, 0, 0}, {{5, 8, 17}, 6, 3, 0}, {{2, 2, 5}, 2, 0, 1}, {{2, 8, 5}, 3, 1, 1}};
 
-START_TEST(gaps_and_repeats_are_counted)
+TEST(gaps_and_repeats_are_counted, .loops = ROWS(cases))
 {
     for (size_t piece = 1; piece < sizeof(bytes); piece++) {
         ck_assert(receive(start(cases[_i].numbers, 1), piece));
@@ -56,9 +56,8 @@ START_TEST(gaps_and_repeats_are_counted)
         ck_assert_uint_eq(group.out_of_order_n, cases[_i].out_of_order_n);
     }
 }
-END_TEST
 
-START_TEST(any_wrong_byte_outside_the_stamp_is_damage)
+TEST(any_wrong_byte_outside_the_stamp_is_damage, .loops = 2)
 {
     size_t n = start(cases[0].numbers, 1);
 
@@ -70,33 +69,17 @@ START_TEST(any_wrong_byte_outside_the_stamp_is_damage)
         ck_assert(!receive(n, _i == 0 ? 1 : n));
     }
 }
-END_TEST
 
-START_TEST(a_message_of_another_channel_or_publisher_is_damage)
+TEST(a_message_of_another_channel_or_publisher_is_damage)
 {
     ck_assert(!receive(start((const uint32_t[]){2, 6, 9}, 1), 1));
     ck_assert(!receive(start(cases[0].numbers, 2), 1));
 }
-END_TEST
 
-START_TEST(numbers_wrap_around)
+TEST(numbers_wrap_around)
 {
     size_t n = start((const uint32_t[]){UINT32_MAX - 1, 1, 4}, 1);
 
     next[1] = UINT32_MAX - 1;
     ck_assert(receive(n, n) && passed[1] == MESSAGES && group.skipped_n == 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("bench inbox");
-    TCase *tc = tcase_create("inbox");
-
-    tcase_add_loop_test(tc, gaps_and_repeats_are_counted, 0, sizeof(cases) / sizeof(cases[0]));
-    tcase_add_loop_test(tc, any_wrong_byte_outside_the_stamp_is_damage, 0, 2);
-    tcase_add_test(tc, a_message_of_another_channel_or_publisher_is_damage);
-    tcase_add_test(tc, numbers_wrap_around);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

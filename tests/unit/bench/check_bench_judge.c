@@ -55,7 +55,7 @@ static uint64_t play(uint64_t seed, int64_t step_ns, uint32_t made[CHANGE_VERDIC
     return hash;
 }
 
-START_TEST(the_seed_alone_decides_the_changes)
+TEST(the_seed_alone_decides_the_changes)
 {
     uint32_t made[CHANGE_VERDICT + 1] = {0}, others[CHANGE_VERDICT + 1] = {0}, sum = 0;
     uint64_t hash = play(1, SECOND / 100, made);
@@ -68,14 +68,13 @@ START_TEST(the_seed_alone_decides_the_changes)
     }
     ck_assert_uint_eq(sum, 6000);
 }
-END_TEST
 
 static void change(enum change_kind kind, int64_t at_ns)
 {
     judge_change(&j, &(struct change){kind, PLACE, at_ns}, true);
 }
 
-START_TEST(an_answer_may_lag_behind_a_change_but_never_go_back)
+TEST(an_answer_may_lag_behind_a_change_but_never_go_back)
 {
     start(1, 0);
     ck_assert_uint_eq(roster_instance(&r, SERVICE, SLOT), PLACE);
@@ -94,9 +93,8 @@ START_TEST(an_answer_may_lag_behind_a_change_but_never_go_back)
     ck_assert(h.total == 1 && histogram_quantile(&h, 1) > 7700 && histogram_quantile(&h, 1) < 8300);
     stop();
 }
-END_TEST
 
-START_TEST(a_change_that_a_second_change_hides_is_judged_at_the_end)
+TEST(a_change_that_a_second_change_hides_is_judged_at_the_end)
 {
     start(1, 0);
     r.members[PLACE].is_failing = true;
@@ -108,9 +106,8 @@ START_TEST(a_change_that_a_second_change_hides_is_judged_at_the_end)
     ck_assert_uint_eq(judge_answer(&j, whole, ALL & ~(1 << SLOT), 5000, 5000).wrong_place, PLACE);
     stop();
 }
-END_TEST
 
-START_TEST(an_answer_by_tag_has_exactly_the_instances_with_that_tag)
+TEST(an_answer_by_tag_has_exactly_the_instances_with_that_tag)
 {
     struct question green = {SERVICE, TRACK_GREEN}, blue = {SERVICE, TRACK_BLUE};
     uint32_t greens = ALL & roster_track_slots(TRACK_GREEN), blues = ALL & ~greens;
@@ -129,9 +126,8 @@ START_TEST(an_answer_by_tag_has_exactly_the_instances_with_that_tag)
     ck_assert_uint_eq(judge_answer(&j, green, greens, 3000, 3000).wrong_place, PLACE);
     stop();
 }
-END_TEST
 
-START_TEST(the_largest_member_announces_what_a_real_member_accepts)
+TEST(the_largest_member_announces_what_a_real_member_accepts)
 {
     char text[HS_SERVICES_SIZE];
     struct hs_services_summary summary;
@@ -148,18 +144,4 @@ START_TEST(the_largest_member_announces_what_a_real_member_accepts)
     ck_assert(d != NULL && d->n == HS_INSTANCES_MAX && d->checks_n == summary.n);
     ck_assert_ptr_null(hs_definitions_check(d->fields));
     roster_fini(&r);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bench judge");
-    TCase *tc = tcase_create("judge");
-    tcase_add_test(tc, the_seed_alone_decides_the_changes);
-    tcase_add_test(tc, an_answer_may_lag_behind_a_change_but_never_go_back);
-    tcase_add_test(tc, a_change_that_a_second_change_hides_is_judged_at_the_end);
-    tcase_add_test(tc, an_answer_by_tag_has_exactly_the_instances_with_that_tag);
-    tcase_add_test(tc, the_largest_member_announces_what_a_real_member_accepts);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

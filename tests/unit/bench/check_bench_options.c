@@ -24,7 +24,7 @@ static int parse(const char *const *args, struct options *o)
     return options_parse(o, argc, argv, &status) ? -1 : status;
 }
 
-START_TEST(values_have_bounds)
+TEST(values_have_bounds)
 {
     static const struct {
         const char *args[ARGS_MAX];
@@ -74,9 +74,8 @@ START_TEST(values_have_bounds)
         ck_assert_int_eq(parse(CASES[i].args, &o), CASES[i].status);
     }
 }
-END_TEST
 
-START_TEST(a_mode_says_what_the_command_line_does_not)
+TEST(a_mode_says_what_the_command_line_does_not)
 {
     struct options o;
 
@@ -87,9 +86,8 @@ START_TEST(a_mode_says_what_the_command_line_does_not)
     ck_assert_uint_eq(o.links, 64);
     ck_assert_uint_eq(o.window, 4);
 }
-END_TEST
 
-START_TEST(an_ipv6_address_loses_its_brackets)
+TEST(an_ipv6_address_loses_its_brackets)
 {
     struct options o;
 
@@ -97,9 +95,8 @@ START_TEST(an_ipv6_address_loses_its_brackets)
     ck_assert_str_eq(o.host, "fd00::2");
     ck_assert_uint_eq(o.port, 7001);
 }
-END_TEST
 
-START_TEST(a_url_gives_what_no_option_gives)
+TEST(a_url_gives_what_no_option_gives)
 {
     struct options o;
 
@@ -112,9 +109,8 @@ START_TEST(a_url_gives_what_no_option_gives)
     ck_assert(o.use_tls);
     ck_assert_uint_eq(o.node_timeout_ms, 2000);
 }
-END_TEST
 
-START_TEST(a_ramp_of_changes_has_ten_queries_within_its_deadline)
+TEST(a_ramp_of_changes_has_ten_queries_within_its_deadline)
 {
     static const struct {
         const char *within;
@@ -131,9 +127,8 @@ START_TEST(a_ramp_of_changes_has_ten_queries_within_its_deadline)
         ck_assert(mode_times_changes(&o));
     }
 }
-END_TEST
 
-START_TEST(the_linger_has_the_unit_and_the_limit_of_the_directive)
+TEST(the_linger_has_the_unit_and_the_limit_of_the_directive)
 {
     static const struct {
         const char *text;
@@ -150,9 +145,8 @@ START_TEST(the_linger_has_the_unit_and_the_limit_of_the_directive)
     ck_assert_int_eq(parse((const char *[]){"--target", "db:1", NULL}, &o), -1);
     ck_assert_uint_eq(o.linger_ms, 0);
 }
-END_TEST
 
-START_TEST(every_emulated_member_can_publish)
+TEST(every_emulated_member_can_publish)
 {
     static const struct {
         const char *mode, *publishers;
@@ -170,21 +164,4 @@ START_TEST(every_emulated_member_can_publish)
 
         ck_assert_int_eq(parse(args, &o), CASES[i].status);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bench/options");
-    TCase *tc = tcase_create("options");
-
-    tcase_add_test(tc, values_have_bounds);
-    tcase_add_test(tc, a_mode_says_what_the_command_line_does_not);
-    tcase_add_test(tc, an_ipv6_address_loses_its_brackets);
-    tcase_add_test(tc, a_url_gives_what_no_option_gives);
-    tcase_add_test(tc, a_ramp_of_changes_has_ten_queries_within_its_deadline);
-    tcase_add_test(tc, the_linger_has_the_unit_and_the_limit_of_the_directive);
-    tcase_add_test(tc, every_emulated_member_can_publish);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -19,16 +19,15 @@ static struct ramp_result search(uint32_t first, uint32_t capacity, uint64_t acc
     return ramp;
 }
 
-START_TEST(one_accident_leaves_the_result_within_an_eighth)
+TEST(one_accident_leaves_the_result_within_an_eighth, .loops = 16)
 {
     for (uint32_t capacity = FIRST / 2; capacity < MAX; capacity += 97) {
         uint32_t found = search(FIRST, capacity, UINT64_C(1) << _i).highest_rate;
         ck_assert(found <= capacity && capacity <= found + found / 8);
     }
 }
-END_TEST
 
-START_TEST(the_search_ends_at_both_bounds)
+TEST(the_search_ends_at_both_bounds)
 {
     struct ramp_result all = search(1, MAX, 0), none = search(FIRST, 0, 0);
 
@@ -36,9 +35,8 @@ START_TEST(the_search_ends_at_both_bounds)
     ck_assert(none.highest_rate == 0 && none.limited_by == LIMIT_TARGET && none.steps_n == 3);
     ck_assert_uint_eq(search(1, 0, 0).steps_n, TRIES);
 }
-END_TEST
 
-START_TEST(the_steps_are_limited)
+TEST(the_steps_are_limited)
 {
     struct ramp_result ramp = {0};
     struct ramp_step miss = {.rate = 1, .limit = LIMIT_TARGET};
@@ -46,23 +44,8 @@ START_TEST(the_steps_are_limited)
     for (uint32_t n = 1; n <= RAMP_STEPS_MAX; n++)
         ck_assert_uint_eq(search_next(&ramp, miss, MAX, UINT32_MAX), n < RAMP_STEPS_MAX);
 }
-END_TEST
 
-START_TEST(a_miss_with_another_cause_clears_the_target)
+TEST(a_miss_with_another_cause_clears_the_target, .loops = TRIES)
 {
     ck_assert_int_eq(search(1, 0, UINT64_C(1) << _i).limited_by, LIMIT_MACHINE);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("bench search");
-    TCase *tc = tcase_create("search");
-
-    tcase_add_loop_test(tc, one_accident_leaves_the_result_within_an_eighth, 0, 16);
-    tcase_add_test(tc, the_search_ends_at_both_bounds);
-    tcase_add_test(tc, the_steps_are_limited);
-    tcase_add_loop_test(tc, a_miss_with_another_cause_clears_the_target, 0, TRIES);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

@@ -14,7 +14,7 @@ static const struct {
              {"01123", false, 0, 1}, {"010123", true, 0, 0}, {"0213", true, 0, 1},
              {"0103", true, 1, 0}};
 
-START_TEST(losses_and_reordering_are_told_apart)
+TEST(losses_and_reordering_are_told_apart, .loops = ROWS(cases))
 {
     struct receipt r = {.may_repeat = cases[_i].may_repeat};
     uint64_t out_of_order_n = 0;
@@ -25,9 +25,8 @@ START_TEST(losses_and_reordering_are_told_apart)
     ck_assert_uint_eq(r.missing_n, cases[_i].lost_n);
     ck_assert_uint_eq(out_of_order_n, cases[_i].out_of_order_n);
 }
-END_TEST
 
-START_TEST(publishers_take_the_planned_messages_in_turn)
+TEST(publishers_take_the_planned_messages_in_turn)
 {
     struct roster roster = {0};
     struct streams s;
@@ -47,17 +46,4 @@ START_TEST(publishers_take_the_planned_messages_in_turn)
     ck_assert_uint_eq(streams_due_n(&s, 2, planned_n), 3);
     ck_assert_int_eq(streams_message_ns(&s, 1, 7 + 3), 2 * SECOND_NS);
     streams_fini(&s);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bench/streams");
-    TCase *tc = tcase_create("streams");
-
-    tcase_add_loop_test(tc, losses_and_reordering_are_told_apart, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    tcase_add_test(tc, publishers_take_the_planned_messages_in_turn);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -12,7 +12,7 @@ static const struct {
 } cases[] = {{"0123", 0, 0, 0},  {"013", 1, 0, 0},  {"01", 2, 0, 0},
              {"01213", 0, 1, 0}, {"0213", 0, 0, 1}, {"3003", 2, 2, 1}};
 
-START_TEST(losses_duplicates_and_reordering_are_told_apart)
+TEST(losses_duplicates_and_reordering_are_told_apart, .loops = ROWS(cases))
 {
     ck_assert(tally_init(&t, &totals, 9));
     for (int i = 0; i < 4; i++)
@@ -31,9 +31,8 @@ START_TEST(losses_duplicates_and_reordering_are_told_apart)
     histogram_add(&all, &totals.reach_all);
     ck_assert(all.total == 4 - totals.lost && histogram_quantile(&all, 0.01) > 900);
 }
-END_TEST
 
-START_TEST(a_message_that_has_left_the_ring_stays_lost)
+TEST(a_message_that_has_left_the_ring_stays_lost, .loops = 2)
 {
     ck_assert(tally_init(&t, &totals, 1));
     for (int i = 0; i < TALLY_RING + _i; i++) {
@@ -45,16 +44,4 @@ START_TEST(a_message_that_has_left_the_ring_stays_lost)
     ck_assert(tally_receive(&t, 0, 0, 1));
     tally_fini(&t);
     ck_assert(totals.lost == (uint64_t)_i && totals.duplicated == 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("bench tally");
-    TCase *tc = tcase_create("tally");
-    tcase_add_loop_test(tc, losses_duplicates_and_reordering_are_told_apart, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    tcase_add_loop_test(tc, a_message_that_has_left_the_ring_stays_lost, 0, 2);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

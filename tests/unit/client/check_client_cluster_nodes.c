@@ -13,7 +13,7 @@
 #define MASTER A " fd00::1:6379@16379,db-1,shard-id=x master,fail? - 5 6 7 disconnected "
 #define REPLICA B " 10.0.0.2:1@2,a$b myself,slave,nofailover " A " 0 0 7 connected\r\n"
 
-START_TEST(every_field_of_a_line_is_read)
+TEST(every_field_of_a_line_is_read)
 {
     struct hs_nodes_reader r = {.rest = TEXT(MASTER "0-9 12\n\n" REPLICA)};
     struct hs_nodes_line line;
@@ -35,9 +35,8 @@ START_TEST(every_field_of_a_line_is_read)
     ck_assert(!hs_nodes_next(&r, &line));
     ck_assert_ptr_null(r.error);
 }
-END_TEST
 
-START_TEST(slots_are_owned_migrating_or_importing)
+TEST(slots_are_owned_migrating_or_importing)
 {
     struct hs_nodes_reader r = {.rest = TEXT(MASTER "3-4 [5->-" B "] [6-?-x] [7-<-" B "]")};
     struct hs_nodes_line line;
@@ -52,9 +51,8 @@ START_TEST(slots_are_owned_migrating_or_importing)
     ck_assert(s.kind == HS_SLOTS_IMPORTING && s.first == 7);
     ck_assert(!hs_nodes_next_slots(&line, &s));
 }
-END_TEST
 
-START_TEST(nothing_after_an_invalid_line_is_read)
+TEST(nothing_after_an_invalid_line_is_read)
 {
     struct hs_nodes_line line;
     ck_assert(hs_nodes_self(TEXT(MASTER "1\n" REPLICA), &line));
@@ -62,9 +60,8 @@ START_TEST(nothing_after_an_invalid_line_is_read)
     ck_assert(!hs_nodes_self(TEXT(MASTER "2-1\n" REPLICA), &line));
     ck_assert(!hs_nodes_self(TEXT(MASTER "0-16383 0\n" REPLICA), &line));
 }
-END_TEST
 
-START_TEST(a_line_that_was_cut_off_is_dropped)
+TEST(a_line_that_was_cut_off_is_dropped)
 {
     struct hs_reply reply = {.type = HS_REPLY_BULK, .text = "a:1\nb:2", .n = 7};
     ck_assert_uint_eq(hs_text_lines(&reply).n, 7);
@@ -73,27 +70,12 @@ START_TEST(a_line_that_was_cut_off_is_dropped)
     reply.type = HS_REPLY_ERROR;
     ck_assert_uint_eq(hs_text_lines(&reply).n, 0);
 }
-END_TEST
 
-START_TEST(an_info_field_is_found_by_its_whole_name)
+TEST(an_info_field_is_found_by_its_whole_name)
 {
     struct hs_arg info = TEXT("# Server\r\nmy_port:1\r\nport:2\r\n\r\nzone:\r\ns0:ip=::1,port=3");
     ck_assert(hs_text_is(hs_info_find(info, "port"), "2"));
     ck_assert(hs_text_is(hs_text_value(hs_info_find(info, "s0"), ',', "ip"), "::1"));
     ck_assert_uint_eq(hs_info_find(info, "zone").n, 0);
     ck_assert_uint_eq(hs_info_find(info, "# Server").n, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("client_cluster_nodes");
-    TCase *t = tcase_create("text");
-    tcase_add_test(t, every_field_of_a_line_is_read);
-    tcase_add_test(t, slots_are_owned_migrating_or_importing);
-    tcase_add_test(t, nothing_after_an_invalid_line_is_read);
-    tcase_add_test(t, a_line_that_was_cut_off_is_dropped);
-    tcase_add_test(t, an_info_field_is_found_by_its_whole_name);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

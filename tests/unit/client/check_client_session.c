@@ -37,7 +37,7 @@ static int answer(const char *text)
     return q.kind;
 }
 
-START_TEST(replies_match_their_requests_up_to_the_limit)
+TEST(replies_match_their_requests_up_to_the_limit)
 {
     ck_assert_int_eq(answer("-ERR max number of clients reached\r\n"), HS_SESSION_UNASKED);
     for (int i = 0; i <= HS_SESSION_PENDING_MAX; i++)
@@ -50,9 +50,8 @@ START_TEST(replies_match_their_requests_up_to_the_limit)
     shutdown(fds[1], SHUT_WR);
     ck_assert_int_eq(hs_session_next(&s, &q, &reply), -ECONNRESET);
 }
-END_TEST
 
-START_TEST(a_refused_login_explains_a_later_denial_without_the_password)
+TEST(a_refused_login_explains_a_later_denial_without_the_password)
 {
     char why[256];
     ck_assert(!hs_session_log_in(&s, 0, "", ""));
@@ -66,9 +65,8 @@ START_TEST(a_refused_login_explains_a_later_denial_without_the_password)
     answer("+OK\r\n");
     ck_assert_str_eq(s.login_error, "");
 }
-END_TEST
 
-START_TEST(the_version_and_the_settings_are_read)
+TEST(the_version_and_the_settings_are_read)
 {
     answer("$22\r\nredis_version:7.0.15\r\n\r\n");
     ck_assert_uint_eq(hs_info_server(&reply).redis_version, 700);
@@ -76,16 +74,5 @@ START_TEST(the_version_and_the_settings_are_read)
     ck_assert(hs_text_is(hs_setting_find(&reply, "b"), "no"));
     ck_assert_uint_eq(hs_setting_find(&reply, "no").n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("client session");
-    TCase *t = tcase_create("session");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, replies_match_their_requests_up_to_the_limit);
-    tcase_add_test(t, a_refused_login_explains_a_later_denial_without_the_password);
-    tcase_add_test(t, the_version_and_the_settings_are_read);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -53,7 +53,7 @@ static void connect_with(struct hs_transport_conf to)
     ck_assert_int_ge(server, 0);
 }
 
-START_TEST(a_command_that_is_queued_before_the_dial_is_sent_and_answered)
+TEST(a_command_that_is_queued_before_the_dial_is_sent_and_answered)
 {
     char got[32] = "";
     struct hs_reply reply;
@@ -71,10 +71,9 @@ START_TEST(a_command_that_is_queued_before_the_dial_is_sent_and_answered)
     ck_assert_int_eq(conn.state, HS_TRANSPORT_CLOSED);
     ck_assert(hs_reply_equals(&reply, "PONG"));
 }
-END_TEST
 
 /* A stalled server's kernel accepts the connection, and nobody answers the handshake. */
-START_TEST(a_stalled_handshake_with_queued_commands_causes_no_wakeup)
+TEST(a_stalled_handshake_with_queued_commands_causes_no_wakeup)
 {
     connect_with((struct hs_transport_conf){.tls_ctx = tls});
     hs_transport_args(&conn, &(struct hs_arg){"PING", 4}, 1);
@@ -83,10 +82,9 @@ START_TEST(a_stalled_handshake_with_queued_commands_causes_no_wakeup)
     ck_assert_uint_gt(conn.out_n, 0);
     ck_assert(!is_ready(0));
 }
-END_TEST
 
 /* Firewalls send resets, so only a close is evidence of a crash. */
-START_TEST(a_close_differs_from_a_reset)
+TEST(a_close_differs_from_a_reset, .loops = 2)
 {
     char byte;
     connect_with((struct hs_transport_conf){0});
@@ -97,26 +95,23 @@ START_TEST(a_close_differs_from_a_reset)
     ck_assert_int_eq(hs_transport_read(&conn, &byte, 1), -ECONNRESET);
     ck_assert_int_eq(conn.has_fin, _i == 0);
 }
-END_TEST
 
-START_TEST(a_reset_on_close_is_optional)
+TEST(a_reset_on_close_is_optional, .loops = 2)
 {
     char byte;
     connect_with((struct hs_transport_conf){.resets_on_close = _i == 1});
     hs_transport_close(&conn);
     ck_assert_int_eq(recv(server, &byte, 1, 0), _i == 1 ? -1 : 0);
 }
-END_TEST
 
-START_TEST(a_command_that_does_not_fit_is_not_queued)
+TEST(a_command_that_does_not_fit_is_not_queued)
 {
     static const char text[HS_TRANSPORT_OUT_MAX];
     ck_assert(!hs_transport_args(&conn, &(struct hs_arg){text, sizeof(text)}, 1));
     ck_assert_uint_eq(conn.out_n, 0);
 }
-END_TEST
 
-START_TEST(the_blocking_client_sends_more_than_one_buffer)
+TEST(the_blocking_client_sends_more_than_one_buffer)
 {
     static char sent[3 * HS_TRANSPORT_OUT_MAX + 1], got[sizeof(sent)];
     struct hs_remote r;
@@ -131,9 +126,8 @@ START_TEST(the_blocking_client_sends_more_than_one_buffer)
     ck_assert_mem_eq(got, sent, sizeof(sent));
     hs_remote_close(&r);
 }
-END_TEST
 
-START_TEST(the_blocking_client_names_a_stalled_handshake)
+TEST(the_blocking_client_names_a_stalled_handshake)
 {
     struct hs_remote r;
     struct hs_remote_conf conf = {
@@ -142,20 +136,5 @@ START_TEST(the_blocking_client_names_a_stalled_handshake)
     ck_assert_str_eq(r.error, "the server did not complete the TLS handshake");
     ck_assert_int_eq(r.conn.state, HS_TRANSPORT_CLOSED);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("client_transport");
-    TCase *t = tcase_create("sockets");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_command_that_is_queued_before_the_dial_is_sent_and_answered);
-    tcase_add_test(t, a_stalled_handshake_with_queued_commands_causes_no_wakeup);
-    tcase_add_loop_test(t, a_close_differs_from_a_reset, 0, 2);
-    tcase_add_loop_test(t, a_reset_on_close_is_optional, 0, 2);
-    tcase_add_test(t, a_command_that_does_not_fit_is_not_queued);
-    tcase_add_test(t, the_blocking_client_sends_more_than_one_buffer);
-    tcase_add_test(t, the_blocking_client_names_a_stalled_handshake);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -37,7 +37,7 @@ static const struct {
     {"--notification-script=/tmp", "is not a program"},
 };
 
-START_TEST(rules_between_directives_are_kept)
+TEST(rules_between_directives_are_kept, .loops = ROWS(rules))
 {
     char why[256] = "";
     ck_assert_int_eq(chdir(dir), 0);
@@ -47,7 +47,6 @@ START_TEST(rules_between_directives_are_kept)
     if (rules[_i].words != NULL)
         ck_assert_msg(strstr(why, rules[_i].words) != NULL, "'%s'", why);
 }
-END_TEST
 
 /* The last line that set the directive; the command line has none. */
 static const struct {
@@ -66,7 +65,7 @@ static const struct {
     {"\n\ndir nowhere\n", "main.conf:3: dir '/tmp/check_conf_"},
 };
 
-START_TEST(a_rule_that_is_broken_names_the_line_that_broke_it)
+TEST(a_rule_that_is_broken_names_the_line_that_broke_it, .loops = ROWS(colliding))
 {
     char why[256] = "";
     ck_assert_int_eq(chdir(dir), 0);
@@ -74,9 +73,8 @@ START_TEST(a_rule_that_is_broken_names_the_line_that_broke_it)
     ck_assert_int_eq(hs_conf_check(&conf, &result, why, sizeof(why)), -1);
     ck_assert_msg(strstr(why, colliding[_i].words) != NULL, "'%s'", why);
 }
-END_TEST
 
-START_TEST(what_the_command_line_overrides_is_no_line_of_the_file)
+TEST(what_the_command_line_overrides_is_no_line_of_the_file)
 {
     char why[256] = "";
     char *main_conf = (char *)file("main.conf", "port 7000\n");
@@ -84,9 +82,8 @@ START_TEST(what_the_command_line_overrides_is_no_line_of_the_file)
     ck_assert_int_eq(hs_conf_check(&conf, &result, why, sizeof(why)), -1);
     ck_assert_msg(strncmp(why, "port 60000: ", 12) == 0, "'%s'", why);
 }
-END_TEST
 
-START_TEST(without_a_client_port_a_socket_and_a_bus_port_do)
+TEST(without_a_client_port_a_socket_and_a_bus_port_do)
 {
     char why[256];
     ck_assert_int_eq(chdir(dir), 0);
@@ -97,19 +94,5 @@ START_TEST(without_a_client_port_a_socket_and_a_bus_port_do)
                      0);
     ck_assert_int_eq(hs_conf_check(&conf, &result, why, sizeof(why)), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_rules");
-    TCase *tc = tcase_create("rules");
-    tcase_add_checked_fixture(tc, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(tc, rules_between_directives_are_kept, 0,
-                        (int)(sizeof(rules) / sizeof(rules[0])));
-    tcase_add_loop_test(tc, a_rule_that_is_broken_names_the_line_that_broke_it, 0,
-                        (int)(sizeof(colliding) / sizeof(colliding[0])));
-    tcase_add_test(tc, what_the_command_line_overrides_is_no_line_of_the_file);
-    tcase_add_test(tc, without_a_client_port_a_socket_and_a_bus_port_do);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

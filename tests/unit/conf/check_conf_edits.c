@@ -34,7 +34,7 @@ static void write_timeout(bool is_included, int value)
     file("other.conf", is_included ? line : "");
 }
 
-START_TEST(each_combination_of_read_edited_and_running_value)
+TEST(each_combination_of_read_edited_and_running_value, .loops = 108)
 {
     int read = _i % 3, edited = _i / 3 % 3, running = _i / 9 % 3;
     bool is_included = _i / 27 % 2, rewrites = _i / 54;
@@ -53,9 +53,8 @@ START_TEST(each_combination_of_read_edited_and_running_value)
     ck_assert(node_start(NULL, NULL));
     ck_assert_uint_eq(conf.timeout_s, is_saved ? expected : (uint32_t)edited);
 }
-END_TEST
 
-START_TEST(a_rewrite_keeps_an_edit_that_waits_for_a_restart)
+TEST(a_rewrite_keeps_an_edit_that_waits_for_a_restart)
 {
     start("join 127.0.0.1:1\nmaxclients 50\nrequirepass old\n", "", "");
     write_main("join 127.0.0.1:1 127.0.0.1:2\nmaxclients 60\n");
@@ -70,10 +69,9 @@ START_TEST(a_rewrite_keeps_an_edit_that_waits_for_a_restart)
     ck_assert_str_eq(node_get("join"), "127.0.0.1:1 127.0.0.1:2");
     ck_assert(conf.maxclients == 60 && conf.timeout_s == 6 && conf.requirepass[0] == '\0');
 }
-END_TEST
 
 /* A named pipe gives the old text to the first reading, and has the new file behind it. */
-START_TEST(an_edit_during_a_rewrite_is_not_overridden)
+TEST(an_edit_during_a_rewrite_is_not_overridden)
 {
     start("", "timeout 1\n", "");
     const char *included = file("other.conf", "");
@@ -90,9 +88,8 @@ START_TEST(an_edit_during_a_rewrite_is_not_overridden)
     ck_assert(node_rewrite() && node_reload());
     ck_assert_uint_eq(conf.timeout_s, 2);
 }
-END_TEST
 
-START_TEST(a_file_without_directives_or_with_another_fleet_is_refused)
+TEST(a_file_without_directives_or_with_another_fleet_is_refused, .loops = 4)
 {
     static const char *const texts[] = {"", "# fleet one\n\n", "bind ::1\n", "fleet two\n"};
     file("main.conf", "fleet one\nbind ::1\n");
@@ -103,9 +100,8 @@ START_TEST(a_file_without_directives_or_with_another_fleet_is_refused)
     ck_assert(!node_rewrite());
     ck_assert_str_eq(node_file("main.conf"), texts[_i]);
 }
-END_TEST
 
-START_TEST(a_file_that_was_always_empty_is_no_fault)
+TEST(a_file_that_was_always_empty_is_no_fault)
 {
     file("main.conf", "");
     ck_assert(node_start("--timeout", "5"));
@@ -113,9 +109,8 @@ START_TEST(a_file_that_was_always_empty_is_no_fault)
     file("main.conf", "");
     ck_assert(!node_reload());
 }
-END_TEST
 
-START_TEST(a_deleted_user_that_an_option_includes_fails_the_rewrite)
+TEST(a_deleted_user_that_an_option_includes_fails_the_rewrite)
 {
     file("main.conf", "");
     ck_assert(node_start("--include", file("other.conf", "user app on >p\n")));
@@ -123,9 +118,8 @@ START_TEST(a_deleted_user_that_an_option_includes_fails_the_rewrite)
     ck_assert(!node_rewrite());
     ck_assert_ptr_nonnull(strstr(node_why, "'user app' would return"));
 }
-END_TEST
 
-START_TEST(the_default_users_password_stays_in_its_file_in_either_form)
+TEST(the_default_users_password_stays_in_its_file_in_either_form)
 {
     start("", "requirepass old\n", "");
     node_set_user("default", "-debug");
@@ -137,9 +131,8 @@ START_TEST(the_default_users_password_stays_in_its_file_in_either_form)
     ck_assert_msg(node_rewrite(), "%s", node_why);
     ck_assert_ptr_null(strstr(node_file("main.conf"), "requirepass"));
 }
-END_TEST
 
-START_TEST(an_edit_of_requirepass_restores_no_password_of_the_default_user)
+TEST(an_edit_of_requirepass_restores_no_password_of_the_default_user)
 {
     start("requirepass a\nuser default on >old +@all\n", "", "");
     node_set_user("default", "resetpass >new");
@@ -151,21 +144,5 @@ START_TEST(an_edit_of_requirepass_restores_no_password_of_the_default_user)
     write_main("requirepass new\n");
     ck_assert(!node_rewrite());
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf edits");
-    TCase *t = tcase_create("edits");
-    tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(t, each_combination_of_read_edited_and_running_value, 0, 108);
-    tcase_add_test(t, a_rewrite_keeps_an_edit_that_waits_for_a_restart);
-    tcase_add_test(t, an_edit_during_a_rewrite_is_not_overridden);
-    tcase_add_loop_test(t, a_file_without_directives_or_with_another_fleet_is_refused, 0, 4);
-    tcase_add_test(t, a_file_that_was_always_empty_is_no_fault);
-    tcase_add_test(t, a_deleted_user_that_an_option_includes_fails_the_rewrite);
-    tcase_add_test(t, the_default_users_password_stays_in_its_file_in_either_form);
-    tcase_add_test(t, an_edit_of_requirepass_restores_no_password_of_the_default_user);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

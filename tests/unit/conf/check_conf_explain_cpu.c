@@ -19,7 +19,7 @@ static const struct {
     {{.queries = 70000, .speed = {.warm_us = 160}}, true},
 };
 
-START_TEST(a_load_beyond_one_core_gets_a_warning)
+TEST(a_load_beyond_one_core_gets_a_warning, .loops = ROWS(loads))
 {
     static struct hs_conf conf = {.fleet = "test", .dns_port = 8600};
     FILE *output = tmpfile();
@@ -31,15 +31,4 @@ START_TEST(a_load_beyond_one_core_gets_a_warning)
     fflush(stdout);
     ck_assert_int_eq(lseek(STDOUT_FILENO, 0, SEEK_END) > 0, loads[_i].is_excessive);
     fclose(output);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("conf_explain_cpu");
-    TCase *t = tcase_create("warning");
-    tcase_add_loop_test(t, a_load_beyond_one_core_gets_a_warning, 0,
-                        (int)(sizeof(loads) / sizeof(loads[0])));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

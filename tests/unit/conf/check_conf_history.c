@@ -265,20 +265,15 @@ static void run(int seed)
     check_logins();
 }
 
-START_TEST(no_revoked_login_returns_and_no_secret_moves)
+static int seeds_n(void)
+{
+    const char *seeds = getenv("HS_SEEDS");
+    return seeds != NULL ? (int)strtol(seeds, NULL, 10) : SEEDS;
+}
+
+TEST(no_revoked_login_returns_and_no_secret_moves, .loops = seeds_n())
 {
     run(_i);
 }
-END_TEST
 
-int main(void)
-{
-    const char *seeds = getenv("HS_SEEDS");
-    Suite *s = suite_create("conf history");
-    TCase *t = tcase_create("history");
-    tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(t, no_revoked_login_returns_and_no_secret_moves, 0,
-                        seeds != NULL ? (int)strtol(seeds, NULL, 10) : SEEDS);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

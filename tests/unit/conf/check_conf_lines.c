@@ -36,7 +36,7 @@ static const struct {
     {"bind * -::* # all interfaces\nport 24110\nsave 60 1 # off\n", 24110, ""},
 };
 
-START_TEST(how_a_file_was_saved_does_not_change_what_it_says)
+TEST(how_a_file_was_saved_does_not_change_what_it_says, .loops = ROWS(saved))
 {
     int rc = LOAD((char *)file("main.conf", saved[_i].text));
     if (saved[_i].port == 0) {
@@ -49,9 +49,8 @@ START_TEST(how_a_file_was_saved_does_not_change_what_it_says)
     ck_assert_str_eq(conf.requirepass, saved[_i].password);
     ck_assert_uint_eq(result.warnings_n, 0);
 }
-END_TEST
 
-START_TEST(text_in_utf_16_loads)
+TEST(text_in_utf_16_loads)
 {
     static const char little[] = "\xff\xfep\0o\0r\0t\0 \0001\0\n";
     static const char big[] = "\xfe\xff\0p\0o\0r\0t\0 \0001\0\n";
@@ -63,9 +62,8 @@ START_TEST(text_in_utf_16_loads)
     ck_assert_int_eq(LOAD(bytes(bare, sizeof(bare))), 0);
     ck_assert_uint_eq(conf.port, 1);
 }
-END_TEST
 
-START_TEST(a_directive_of_a_newer_server_is_warned_of_and_no_more)
+TEST(a_directive_of_a_newer_server_is_warned_of_and_no_more)
 {
     ck_assert_msg(LOAD((char *)file("main.conf", "port 24110\nhll-write-format dense\n"
                                                  "cluster-telepathy-interval 10\n"
@@ -79,7 +77,6 @@ START_TEST(a_directive_of_a_newer_server_is_warned_of_and_no_more)
     assert_warning(2, "main.conf:4: 'telemetry' is unknown");
     assert_warning(3, "command line: 'search-min-stem-len' is unknown");
 }
-END_TEST
 
 /* What begins a line of a file that is no configuration, or was meant otherwise. */
 static const char *const mistyped[][2] = {
@@ -97,7 +94,7 @@ static const char *const mistyped[][2] = {
     {"-port", "port"},
 };
 
-START_TEST(a_name_that_was_meant_otherwise_is_refused_with_the_nearest)
+TEST(a_name_that_was_meant_otherwise_is_refused_with_the_nearest, .loops = ROWS(mistyped))
 {
     char text[100];
     snprintf(text, sizeof(text), "\n%s 5\n", mistyped[_i][0]);
@@ -106,7 +103,6 @@ START_TEST(a_name_that_was_meant_otherwise_is_refused_with_the_nearest)
     snprintf(text, sizeof(text), "the nearest known name is '%s'", mistyped[_i][1]);
     assert_why(text);
 }
-END_TEST
 
 /* One word alone is a newer server's only if the line looks like a directive. */
 static const char *const foreign[] = {
@@ -119,7 +115,7 @@ static const char *const foreign[] = {
     "vars currentEpoch 1 lastVoteEpoch 0",
 };
 
-START_TEST(a_file_that_is_no_configuration_is_refused_at_its_first_line)
+TEST(a_file_that_is_no_configuration_is_refused_at_its_first_line, .loops = ROWS(foreign))
 {
     char text[100];
     snprintf(text, sizeof(text), "%s\n", foreign[_i]);
@@ -128,9 +124,8 @@ START_TEST(a_file_that_is_no_configuration_is_refused_at_its_first_line)
     ck_assert_int_eq(LOAD("--telemetry", "yes"), -1);
     assert_why("unknown directive 'telemetry' in 'telemetry yes'; hearsayd --help lists all");
 }
-END_TEST
 
-START_TEST(a_line_that_may_be_a_password_is_not_quoted)
+TEST(a_line_that_may_be_a_password_is_not_quoted)
 {
     static const char *const lines[] = {
         "9s3cret",   "requirepass=s3cret",   "guard-auth-pass:s3cret", "my s3cret pass phrase",
@@ -145,9 +140,8 @@ START_TEST(a_line_that_may_be_a_password_is_not_quoted)
     ck_assert_int_eq(LOAD((char *)file("main.conf", "my-s3cret-phrase\n")), 0);
     assert_warning(0, "main.conf:1: this line is a single unknown word");
 }
-END_TEST
 
-START_TEST(of_a_mistyped_password_nothing_is_shown)
+TEST(of_a_mistyped_password_nothing_is_shown)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", "requirepas secret\n")), -1);
     assert_why("unknown directive 'requirepas' in 'requirepas ...'");
@@ -158,9 +152,8 @@ START_TEST(of_a_mistyped_password_nothing_is_shown)
     ck_assert_int_eq(LOAD("--guard-auth-pas secret"), -1);
     ck_assert_ptr_null(strstr(result.why, "secret"));
 }
-END_TEST
 
-START_TEST(the_line_that_counts_no_more_is_named)
+TEST(the_line_that_counts_no_more_is_named)
 {
     char *main_conf = (char *)file("main.conf", "port 24110\nbind 127.0.0.1\nbind ::1\n"
                                                 "timeout 5\ntimeout 5\n"
@@ -173,9 +166,8 @@ START_TEST(the_line_that_counts_no_more_is_named)
     assert_warning(0, "main.conf:2: this 'bind' has no effect: line 3 sets it again, and the last "
                       "line wins. List all values on one line");
 }
-END_TEST
 
-START_TEST(an_option_and_its_value_may_be_one_word)
+TEST(an_option_and_its_value_may_be_one_word)
 {
     ck_assert_msg(LOAD("--port 24110", "--dir /tmp", "--appendonly no", "--requirepass 'a b'",
                        "--bind 127.0.0.1", "::1") == 0,
@@ -188,9 +180,8 @@ START_TEST(an_option_and_its_value_may_be_one_word)
     ck_assert_int_eq(LOAD("--requirepass 'a"), -1);
     assert_why("unbalanced quotes behind --requirepass");
 }
-END_TEST
 
-START_TEST(a_file_behind_an_option_is_never_left_out)
+TEST(a_file_behind_an_option_is_never_left_out)
 {
     char *main_conf = (char *)file("main.conf", "requirepass secret\n");
     ck_assert_int_eq(LOAD("--appendonly", "yes", "/no/such/file"), -1);
@@ -204,26 +195,5 @@ START_TEST(a_file_behind_an_option_is_never_left_out)
     ck_assert_int_eq(LOAD("--bus-allow", "10.0.0.0/8", "fd00::/8"), 0);
     ck_assert_int_eq(LOAD("--save", "900", "1", "--loadmodule", "/a.so", "/b"), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_lines");
-    TCase *tc = tcase_create("lines");
-    tcase_add_checked_fixture(tc, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(tc, how_a_file_was_saved_does_not_change_what_it_says, 0,
-                        (int)(sizeof(saved) / sizeof(saved[0])));
-    tcase_add_test(tc, text_in_utf_16_loads);
-    tcase_add_test(tc, a_directive_of_a_newer_server_is_warned_of_and_no_more);
-    tcase_add_loop_test(tc, a_name_that_was_meant_otherwise_is_refused_with_the_nearest, 0,
-                        (int)(sizeof(mistyped) / sizeof(mistyped[0])));
-    tcase_add_loop_test(tc, a_file_that_is_no_configuration_is_refused_at_its_first_line, 0,
-                        (int)(sizeof(foreign) / sizeof(foreign[0])));
-    tcase_add_test(tc, a_line_that_may_be_a_password_is_not_quoted);
-    tcase_add_test(tc, of_a_mistyped_password_nothing_is_shown);
-    tcase_add_test(tc, the_line_that_counts_no_more_is_named);
-    tcase_add_test(tc, an_option_and_its_value_may_be_one_word);
-    tcase_add_test(tc, a_file_behind_an_option_is_never_left_out);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

@@ -26,7 +26,7 @@ static const char redis_conf[] = "# Redis configuration file example.\n"
                                  "cluster-link-sendbuf-limit 64mb\n"
                                  "logfile ''\n";
 
-START_TEST(a_redis_conf_starts_us_unchanged)
+TEST(a_redis_conf_starts_us_unchanged)
 {
     ck_assert_msg(LOAD((char *)file("main.conf", redis_conf)) == 0, "%s", result.why);
     ck_assert_uint_eq(conf.port, 7005);
@@ -42,9 +42,8 @@ START_TEST(a_redis_conf_starts_us_unchanged)
     ck_assert_int_eq(result.mode, HS_CONF_RUN);
     ck_assert_int_eq(result.file[0], '/');
 }
-END_TEST
 
-START_TEST(the_command_line_wins_in_both_forms)
+TEST(the_command_line_wins_in_both_forms)
 {
     char *main_conf = (char *)file("main.conf", redis_conf);
     ck_assert_int_eq(LOAD(main_conf, "--port", "7009", "--bind", "10.0.0.1", "::1",
@@ -56,9 +55,8 @@ START_TEST(the_command_line_wins_in_both_forms)
     ck_assert_int_eq(conf.loglevel, HS_LOG_DEBUG);
     ck_assert_str_eq(conf.requirepass, "");
 }
-END_TEST
 
-START_TEST(without_arguments_the_defaults_hold)
+TEST(without_arguments_the_defaults_hold)
 {
     char *argv[] = {"hearsayd"};
     char why[256];
@@ -70,9 +68,8 @@ START_TEST(without_arguments_the_defaults_hold)
     ck_assert_msg(chdir(dir) == 0 && hs_conf_check(&conf, &result, why, sizeof(why)) == 0, "%s",
                   why);
 }
-END_TEST
 
-START_TEST(an_included_file_counts_from_where_it_stands)
+TEST(an_included_file_counts_from_where_it_stands)
 {
     char text[PATH_MAX + 100];
     file("other.conf", "port 7001\ntimeout 5\n");
@@ -84,9 +81,8 @@ START_TEST(an_included_file_counts_from_where_it_stands)
     ck_assert_msg(LOAD((char *)file("main.conf", text)) == 0, "%s", result.why);
     ck_assert_uint_eq(conf.port, 7001);
 }
-END_TEST
 
-START_TEST(files_that_include_each_other_are_refused)
+TEST(files_that_include_each_other_are_refused)
 {
     char text[PATH_MAX + 100];
     snprintf(text, sizeof(text), "\ninclude %s/main.conf\n", dir);
@@ -94,7 +90,6 @@ START_TEST(files_that_include_each_other_are_refused)
     assert_why("main.conf:2: include");
     assert_why("files deep");
 }
-END_TEST
 
 static const struct {
     const char *text, *words;
@@ -119,14 +114,13 @@ static const struct {
     {"prot \033[31m\n", "in 'prot ?[31m'"},
 };
 
-START_TEST(an_error_names_file_line_text_and_the_nearest_name)
+TEST(an_error_names_file_line_text_and_the_nearest_name, .loops = ROWS(broken))
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", broken[_i].text)), -1);
     assert_why(broken[_i].words);
 }
-END_TEST
 
-START_TEST(an_address_that_could_be_meant_otherwise_gets_a_warning)
+TEST(an_address_that_could_be_meant_otherwise_gets_a_warning)
 {
     ck_assert_int_eq(LOAD("--join", "a:1,b", "c", "--cluster-node-timeout", "15", "s"), 0);
     ck_assert_uint_eq(result.warnings_n, 0);
@@ -135,9 +129,8 @@ START_TEST(an_address_that_could_be_meant_otherwise_gets_a_warning)
     ck_assert_ptr_nonnull(strstr(result.warnings[0], "'join' reads an address as a:7000"));
     ck_assert_ptr_nonnull(strstr(result.warnings[1], "as [::1:7000]:6379"));
 }
-END_TEST
 
-START_TEST(who_relies_on_what_is_ignored_is_warned_once_with_its_place)
+TEST(who_relies_on_what_is_ignored_is_warned_once_with_its_place)
 {
     char *main_conf = (char *)file("main.conf", "save 900 1\nRename-Command CONFIG \"\"\n"
                                                 "role reader +@read\n"
@@ -155,9 +148,8 @@ START_TEST(who_relies_on_what_is_ignored_is_warned_once_with_its_place)
     assert_warning(4, "command line: 'acl-pubsub-default'");
     assert_warning(5, "command line: 'tls-auth-clients-user'");
 }
-END_TEST
 
-START_TEST(a_password_that_does_not_fit_is_not_shown)
+TEST(a_password_that_does_not_fit_is_not_shown)
 {
     char text[700] = "requirepass ";
     memset(text + 12, 's', 600);
@@ -165,9 +157,8 @@ START_TEST(a_password_that_does_not_fit_is_not_shown)
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
     assert_why("'requirepass ...': argument must be less than 513 characters");
 }
-END_TEST
 
-START_TEST(a_file_with_a_nul_byte_is_no_text_file)
+TEST(a_file_with_a_nul_byte_is_no_text_file)
 {
     FILE *f = fopen(file("main.conf", ""), "w");
     fwrite("port 1\nport 2\0 3\n", 1, 17, f);
@@ -175,9 +166,8 @@ START_TEST(a_file_with_a_nul_byte_is_no_text_file)
     ck_assert_int_eq(LOAD((char *)path), -1);
     assert_why("main.conf:2: a NUL byte");
 }
-END_TEST
 
-START_TEST(a_dash_reads_standard_input)
+TEST(a_dash_reads_standard_input)
 {
     ck_assert_ptr_nonnull(freopen(file("main.conf", "port 7003"), "r", stdin));
     ck_assert_int_eq(LOAD("-", "--timeout", "9"), 0);
@@ -185,9 +175,8 @@ START_TEST(a_dash_reads_standard_input)
     ck_assert_uint_eq(conf.timeout_s, 9);
     ck_assert_str_eq(result.file, "");
 }
-END_TEST
 
-START_TEST(an_endless_line_is_refused_and_a_long_ignored_one_is_not)
+TEST(an_endless_line_is_refused_and_a_long_ignored_one_is_not)
 {
     static char text[20000];
     memset(text, 'a', 16000);
@@ -197,9 +186,8 @@ START_TEST(an_endless_line_is_refused_and_a_long_ignored_one_is_not)
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
     assert_why("a line of more than");
 }
-END_TEST
 
-START_TEST(the_command_line_has_errors_of_its_own)
+TEST(the_command_line_has_errors_of_its_own)
 {
     ck_assert_int_eq(LOAD("--prot", "7000"), -1);
     assert_why("command line: unknown directive 'prot' in 'prot 7000'");
@@ -224,9 +212,8 @@ START_TEST(the_command_line_has_errors_of_its_own)
     assert_why("go with --explain");
     ck_assert_int_eq(LOAD("--"), -1);
 }
-END_TEST
 
-START_TEST(modes_are_told_apart)
+TEST(modes_are_told_apart)
 {
     ck_assert_int_eq(LOAD("--help"), 0);
     ck_assert_int_eq(result.mode, HS_CONF_HELP);
@@ -238,9 +225,8 @@ START_TEST(modes_are_told_apart)
     ck_assert_int_eq(result.mode, HS_CONF_EXPLAIN);
     ck_assert_uint_eq(result.explain_nodes, 1000);
 }
-END_TEST
 
-START_TEST(an_announced_address_that_is_none_is_warned_of)
+TEST(an_announced_address_that_is_none_is_warned_of)
 {
     char *main_conf = (char *)file("main.conf", "cluster-announce-ip bla\n");
     ck_assert_int_eq(LOAD(main_conf, "--cluster-announce-ip", "10.0.0.1"), 0);
@@ -251,9 +237,8 @@ START_TEST(an_announced_address_that_is_none_is_warned_of)
     ck_assert_int_eq(LOAD("--cluster-announce-ip", ""), 0);
     ck_assert_uint_eq(result.warnings_n, 0);
 }
-END_TEST
 
-START_TEST(a_cluster_has_one_database_here_whatever_a_file_says)
+TEST(a_cluster_has_one_database_here_whatever_a_file_says)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", "cluster-databases 16\n")), 0);
     ck_assert_uint_eq(conf.cluster_databases, 1);
@@ -262,9 +247,8 @@ START_TEST(a_cluster_has_one_database_here_whatever_a_file_says)
     ck_assert_int_eq(LOAD("--cluster-databases", "1"), 0);
     ck_assert_uint_eq(result.warnings_n, 0);
 }
-END_TEST
 
-START_TEST(a_guard_only_watches)
+TEST(a_guard_only_watches)
 {
     ck_assert_int_eq(LOAD("--guard", "no"), 0);
     ck_assert(!hs_conf_watches_only(&conf));
@@ -273,31 +257,5 @@ START_TEST(a_guard_only_watches)
     ck_assert_int_eq(LOAD("--cluster-watch-only", "yes"), 0);
     ck_assert(hs_conf_watches_only(&conf));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_load");
-    TCase *tc = tcase_create("load");
-    tcase_add_checked_fixture(tc, conf_files_setup, conf_files_teardown);
-    tcase_add_test(tc, a_redis_conf_starts_us_unchanged);
-    tcase_add_test(tc, the_command_line_wins_in_both_forms);
-    tcase_add_test(tc, without_arguments_the_defaults_hold);
-    tcase_add_test(tc, an_included_file_counts_from_where_it_stands);
-    tcase_add_test(tc, files_that_include_each_other_are_refused);
-    tcase_add_loop_test(tc, an_error_names_file_line_text_and_the_nearest_name, 0,
-                        (int)(sizeof(broken) / sizeof(broken[0])));
-    tcase_add_test(tc, an_address_that_could_be_meant_otherwise_gets_a_warning);
-    tcase_add_test(tc, who_relies_on_what_is_ignored_is_warned_once_with_its_place);
-    tcase_add_test(tc, a_password_that_does_not_fit_is_not_shown);
-    tcase_add_test(tc, a_file_with_a_nul_byte_is_no_text_file);
-    tcase_add_test(tc, a_dash_reads_standard_input);
-    tcase_add_test(tc, an_endless_line_is_refused_and_a_long_ignored_one_is_not);
-    tcase_add_test(tc, the_command_line_has_errors_of_its_own);
-    tcase_add_test(tc, modes_are_told_apart);
-    tcase_add_test(tc, an_announced_address_that_is_none_is_warned_of);
-    tcase_add_test(tc, a_cluster_has_one_database_here_whatever_a_file_says);
-    tcase_add_test(tc, a_guard_only_watches);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

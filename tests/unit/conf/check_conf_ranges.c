@@ -32,14 +32,13 @@ static const struct {
     {"2001:DB8:0:0::/32 ::1", "2001:db8::/32 ::1/128"},
 };
 
-START_TEST(a_list_of_networks_goes_in_and_out)
+TEST(a_list_of_networks_goes_in_and_out, .loops = ROWS(good))
 {
     char shown[256];
     ck_assert_msg(set(good[_i].text) == 0, "%s: %s", good[_i].text, why);
     hs_conf_get(&conf, hs_conf_find("bus-allow", 9), shown, sizeof(shown));
     ck_assert_str_eq(shown, good[_i].shown);
 }
-END_TEST
 
 static const struct {
     const char *text, *why;
@@ -56,7 +55,7 @@ static const struct {
     {"auto 10.0.0.0/8", "'auto' cannot be combined with networks"},
 };
 
-START_TEST(what_is_no_network_is_refused_with_the_reason_and_changes_nothing)
+TEST(what_is_no_network_is_refused_with_the_reason_and_changes_nothing, .loops = ROWS(bad))
 {
     char shown[64];
     ck_assert_int_eq(set("10.0.0.0/8"), 0);
@@ -65,9 +64,8 @@ START_TEST(what_is_no_network_is_refused_with_the_reason_and_changes_nothing)
     hs_conf_get(&conf, hs_conf_find("bus-allow", 9), shown, sizeof(shown));
     ck_assert_str_eq(shown, "10.0.0.0/8");
 }
-END_TEST
 
-START_TEST(there_is_a_bound_on_networks)
+TEST(there_is_a_bound_on_networks)
 {
     char text[2048] = "";
     for (int i = 0; i < HS_RANGES_MAX; i++)
@@ -77,7 +75,6 @@ START_TEST(there_is_a_bound_on_networks)
     ck_assert_int_eq(set(text), -1);
     ck_assert_str_eq(why, "more than 64 networks; use wider ranges");
 }
-END_TEST
 
 static const struct {
     const char *list, *ip;
@@ -106,24 +103,22 @@ static const struct {
     {"auto", "not an address", false},
 };
 
-START_TEST(an_address_is_let_in_by_the_leading_bits)
+TEST(an_address_is_let_in_by_the_leading_bits, .loops = ROWS(cases))
 {
     ck_assert_msg(set(cases[_i].list) == 0, "%s", why);
     ck_assert_msg(hs_conf_bus_allows(&conf, cases[_i].ip) == cases[_i].allowed, "'%s' and %s",
                   cases[_i].list, cases[_i].ip);
 }
-END_TEST
 
-START_TEST(with_tls_auto_leaves_it_to_the_certificate_and_a_list_still_counts)
+TEST(with_tls_auto_leaves_it_to_the_certificate_and_a_list_still_counts)
 {
     conf.tls_cluster = true;
     ck_assert(hs_conf_bus_allows(&conf, "8.8.8.8"));
     ck_assert_int_eq(set("private"), 0);
     ck_assert(!hs_conf_bus_allows(&conf, "8.8.8.8"));
 }
-END_TEST
 
-START_TEST(credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_exception)
+TEST(credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_exception)
 {
     uint32_t row = hs_conf_find("guard-auth-networks", 19);
     ck_assert(hs_conf_guard_auth_allows(&conf, "203.0.113.7"));
@@ -136,9 +131,8 @@ START_TEST(credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_e
     ck_assert(hs_conf_guard_auth_allows(&conf, "127.0.0.1"));
     ck_assert(!hs_conf_guard_auth_allows(&conf, "203.0.113.7"));
 }
-END_TEST
 
-START_TEST(consul_writes_come_from_loopback_and_the_named_networks_only)
+TEST(consul_writes_come_from_loopback_and_the_named_networks_only)
 {
     const char *list = "172.17.0.0/16 fd00::/8", *name = "consul-register-from";
     ck_assert(hs_conf_consul_allows(&conf, "::1") && !hs_conf_consul_allows(&conf, "172.17.0.2"));
@@ -150,23 +144,5 @@ START_TEST(consul_writes_come_from_loopback_and_the_named_networks_only)
     ck_assert_int_eq(hs_conf_check_values(&conf, why, sizeof(why)), -1);
     ck_assert_ptr_nonnull(strstr(why, name));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_ranges");
-    TCase *t = tcase_create("ranges");
-    tcase_add_checked_fixture(t, setup, NULL);
-    tcase_add_loop_test(t, a_list_of_networks_goes_in_and_out, 0, sizeof(good) / sizeof(good[0]));
-    tcase_add_loop_test(t, what_is_no_network_is_refused_with_the_reason_and_changes_nothing, 0,
-                        sizeof(bad) / sizeof(bad[0]));
-    tcase_add_test(t, there_is_a_bound_on_networks);
-    tcase_add_loop_test(t, an_address_is_let_in_by_the_leading_bits, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    tcase_add_test(t, with_tls_auto_leaves_it_to_the_certificate_and_a_list_still_counts);
-    tcase_add_test(t,
-                   credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_exception);
-    tcase_add_test(t, consul_writes_come_from_loopback_and_the_named_networks_only);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

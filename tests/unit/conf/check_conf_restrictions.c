@@ -23,7 +23,7 @@ static const struct {
     {"serf_lan_allowed_cidrs 10.1.0.0/16", "Set bus-allow", "--bus-allow=10.1.0.0/16"},
 };
 
-START_TEST(a_node_is_not_more_open_than_its_file)
+TEST(a_node_is_not_more_open_than_its_file, .loops = ROWS(restricting))
 {
     char text[128];
     snprintf(text, sizeof(text), "port 7000\n%s\n", restricting[_i].line);
@@ -34,9 +34,8 @@ START_TEST(a_node_is_not_more_open_than_its_file)
     ck_assert_ptr_null(strstr(result.why, "czNjcmV0"));
     ck_assert_msg(LOAD(main_conf, restricting[_i].flag) == 0, "%s", result.why);
 }
-END_TEST
 
-START_TEST(a_value_that_restricts_nothing_stops_nothing)
+TEST(a_value_that_restricts_nothing_stops_nothing)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", "encrypt \"\"\nverify_incoming = false\n"
                                                     "client_addr 0.0.0.0\n"
@@ -44,36 +43,21 @@ START_TEST(a_value_that_restricts_nothing_stops_nothing)
                           "--cluster-bus-port-protected-mode", "no"),
                      0);
 }
-END_TEST
 
-START_TEST(a_later_harmless_directive_cancels_no_other)
+TEST(a_later_harmless_directive_cancels_no_other)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", "encrypt k\nverify_incoming true\n"
                                                     "verify_incoming false\n")),
                      -1);
     assert_why("main.conf:1: 'encrypt'");
 }
-END_TEST
 
-START_TEST(an_expected_name_cannot_be_blank)
+TEST(an_expected_name_cannot_be_blank)
 {
     ck_assert_int_eq(LOAD("--tls-expected-peer-name", " "), -1);
     assert_why("at least one name");
     ck_assert_int_eq(LOAD("--tls-expected-peer-name", "a b"), 0);
     ck_assert_str_eq(conf.tls_peer_names, "a b");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_restrictions");
-    TCase *t = tcase_create("restrictions");
-    tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(t, a_node_is_not_more_open_than_its_file, 0,
-                        sizeof(restricting) / sizeof(restricting[0]));
-    tcase_add_test(t, a_value_that_restricts_nothing_stops_nothing);
-    tcase_add_test(t, a_later_harmless_directive_cancels_no_other);
-    tcase_add_test(t, an_expected_name_cannot_be_blank);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

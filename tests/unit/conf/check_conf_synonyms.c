@@ -21,30 +21,27 @@ static const struct {
     {"--token", "x'; hearsayd --help lists all"},
 };
 
-START_TEST(a_refusal_names_the_right_directive_or_none)
+TEST(a_refusal_names_the_right_directive_or_none, .loops = ROWS(refused))
 {
     ck_assert_int_eq(LOAD((char *)refused[_i].option, "x"), -1);
     assert_why(refused[_i].advice);
 }
-END_TEST
 
-START_TEST(the_key_of_another_product_is_not_printed)
+TEST(the_key_of_another_product_is_not_printed)
 {
     ck_assert_int_eq(LOAD("--encrypt", "czNjcmV0"), -1);
     ck_assert_ptr_null(strstr(result.why, "czNjcmV0"));
 }
-END_TEST
 
-START_TEST(a_list_in_brackets_is_called_a_list)
+TEST(a_list_in_brackets_is_called_a_list)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", "join [\"a\", \"b\"]\n")), -1);
     assert_why("main.conf:1: write the values of 'join' with blanks between them, and without");
     ck_assert_int_eq(LOAD((char *)file("main.conf", "join [::1]:7380 \"b\n")), -1);
     assert_why("unbalanced quotes");
 }
-END_TEST
 
-START_TEST(only_a_fleet_member_that_lacks_the_setting_keeps_the_ignored_name)
+TEST(only_a_fleet_member_that_lacks_the_setting_keeps_the_ignored_name)
 {
     char *both = (char *)file("main.conf", "retry_join a\ngossip-key czNjcmV0\nmy-secret\n");
 
@@ -58,19 +55,5 @@ START_TEST(only_a_fleet_member_that_lacks_the_setting_keeps_the_ignored_name)
     ck_assert_int_eq(LOAD(both), 0);
     ck_assert(conf.ignored_join[0] == '\0' && conf.ignored_key[0] == '\0');
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("conf/synonyms");
-    TCase *tc = tcase_create("synonyms");
-
-    tcase_add_checked_fixture(tc, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(tc, a_refusal_names_the_right_directive_or_none, 0,
-                        sizeof(refused) / sizeof(refused[0]));
-    tcase_add_test(tc, the_key_of_another_product_is_not_printed);
-    tcase_add_test(tc, a_list_in_brackets_is_called_a_list);
-    tcase_add_test(tc, only_a_fleet_member_that_lacks_the_setting_keeps_the_ignored_name);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

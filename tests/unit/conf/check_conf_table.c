@@ -37,7 +37,7 @@ static const char *get(const char *name)
     return buf;
 }
 
-START_TEST(every_row_is_found_by_its_names_and_has_a_sentence)
+TEST(every_row_is_found_by_its_names_and_has_a_sentence)
 {
     for (uint32_t i = 0; i < hs_conf_count(); i++) {
         const struct conf_row *row = &conf_table[i];
@@ -52,9 +52,8 @@ START_TEST(every_row_is_found_by_its_names_and_has_a_sentence)
     ck_assert_uint_eq(find("CLUSTER-Node-Timeout"), find("cluster-node-timeout"));
     ck_assert_uint_eq(hs_conf_find("cluster", 7), HS_NIL);
 }
-END_TEST
 
-START_TEST(help_prints_every_directive)
+TEST(help_prints_every_directive)
 {
     static char text[65536];
     FILE *f = tmpfile();
@@ -88,9 +87,8 @@ START_TEST(help_prints_every_directive)
     /* 15 s: 0.5 + 7.5 + 0.1 + 15 + 0.1 */
     ck_assert_ptr_nonnull(strstr(text, "at most 23.2 s\n"));
 }
-END_TEST
 
-START_TEST(a_default_is_what_its_row_says_and_goes_around)
+TEST(a_default_is_what_its_row_says_and_goes_around)
 {
     for (uint32_t i = 0; i < hs_conf_count(); i++) {
         char first[2048], second[2048];
@@ -101,9 +99,8 @@ START_TEST(a_default_is_what_its_row_says_and_goes_around)
         ck_assert_str_eq(first, second);
     }
 }
-END_TEST
 
-START_TEST(numbers_keep_to_their_ranges_at_both_ends)
+TEST(numbers_keep_to_their_ranges_at_both_ends)
 {
     for (uint32_t i = 0; i < hs_conf_count(); i++) {
         const struct conf_row *row = &conf_table[i];
@@ -124,7 +121,6 @@ START_TEST(numbers_keep_to_their_ranges_at_both_ends)
         ck_assert_str_eq(get(row->name), text);
     }
 }
-END_TEST
 
 #define NO_SHARE "argument must be a number up to 16384, or a percentage such as 1% or 0.25%"
 
@@ -245,7 +241,7 @@ static const struct {
     {"cluster-slave-no-failover", "yes", "yes", NULL},
 };
 
-START_TEST(a_value_is_taken_or_refused_in_stock_words)
+TEST(a_value_is_taken_or_refused_in_stock_words, .loops = ROWS(values))
 {
     char before[2048];
     snprintf(before, sizeof(before), "%s", get(values[_i].name));
@@ -259,9 +255,8 @@ START_TEST(a_value_is_taken_or_refused_in_stock_words)
         ck_assert_str_eq(get(values[_i].name), values[_i].got);
     }
 }
-END_TEST
 
-START_TEST(a_value_with_a_nul_or_without_end_is_refused)
+TEST(a_value_with_a_nul_or_without_end_is_refused)
 {
     static char huge[5000];
     memset(huge, 'a', sizeof(huge));
@@ -271,16 +266,14 @@ START_TEST(a_value_with_a_nul_or_without_end_is_refused)
     ck_assert_int_eq(hs_conf_set(&conf, find("requirepass"), huge, 512, why, sizeof(why)), 0);
     ck_assert_int_eq(hs_conf_set(&conf, find("requirepass"), huge, 513, why, sizeof(why)), -1);
 }
-END_TEST
 
-START_TEST(what_decides_the_sockets_is_not_live_and_what_decides_failover_is)
+TEST(what_decides_the_sockets_is_not_live_and_what_decides_failover_is)
 {
     ck_assert(!hs_conf_is_live(find("port")));
     ck_assert(!hs_conf_is_live(find("cluster-nodes-max")));
     ck_assert(hs_conf_is_live(find("cluster-node-timeout")));
     ck_assert(hs_conf_is_live(find("cluster-replica-no-failover")));
 }
-END_TEST
 
 static const char *nearest(const char *name)
 {
@@ -288,7 +281,7 @@ static const char *nearest(const char *name)
     return conf_nearest(name, false, &meant);
 }
 
-START_TEST(a_typing_mistake_leads_to_the_name_that_was_meant)
+TEST(a_typing_mistake_leads_to_the_name_that_was_meant)
 {
     ck_assert_str_eq(nearest("clustr-node-timeout"), "cluster-node-timeout");
     ck_assert_str_eq(nearest("prot"), "port");
@@ -296,22 +289,5 @@ START_TEST(a_typing_mistake_leads_to_the_name_that_was_meant)
     ck_assert_str_eq(nearest("cluster-slave-no-failovr"), "cluster-slave-no-failover");
     ck_assert_ptr_nonnull(nearest(""));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_table");
-    TCase *tc = tcase_create("table");
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_add_test(tc, every_row_is_found_by_its_names_and_has_a_sentence);
-    tcase_add_test(tc, help_prints_every_directive);
-    tcase_add_test(tc, a_default_is_what_its_row_says_and_goes_around);
-    tcase_add_test(tc, numbers_keep_to_their_ranges_at_both_ends);
-    tcase_add_loop_test(tc, a_value_is_taken_or_refused_in_stock_words, 0,
-                        (int)(sizeof(values) / sizeof(values[0])));
-    tcase_add_test(tc, a_value_with_a_nul_or_without_end_is_refused);
-    tcase_add_test(tc, what_decides_the_sockets_is_not_live_and_what_decides_failover_is);
-    tcase_add_test(tc, a_typing_mistake_leads_to_the_name_that_was_meant);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

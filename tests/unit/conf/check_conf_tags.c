@@ -15,7 +15,7 @@ static bool load(const char *text)
     return conf_load_text(&l, text, strlen(text));
 }
 
-START_TEST(lines_add_up_and_the_last_value_of_a_key_wins)
+TEST(lines_add_up_and_the_last_value_of_a_key_wins)
 {
     char text[256];
     ck_assert(load("cluster-announce-tag b 1\nCLUSTER-ANNOUNCE-TAG a \"x y\" # why\n"
@@ -25,9 +25,8 @@ START_TEST(lines_add_up_and_the_last_value_of_a_key_wins)
     hs_conf_get(&conf, hs_conf_find("cluster-announce-tag", 20), text, sizeof(text));
     ck_assert_str_eq(text, "a \"x y\" b \"\"");
 }
-END_TEST
 
-START_TEST(an_error_names_the_line)
+TEST(an_error_names_the_line)
 {
     char text[1024];
     ck_assert(!load("\ncluster-announce-tag a x y\n"));
@@ -39,18 +38,16 @@ START_TEST(an_error_names_the_line)
     ck_assert_ptr_nonnull(strstr(result.why, "file:2"));
     ck_assert_ptr_nonnull(strstr(result.why, "512 bytes"));
 }
-END_TEST
 
-START_TEST(a_path_is_a_value_on_the_command_line)
+TEST(a_path_is_a_value_on_the_command_line)
 {
     char name[] = "hearsayd", option[] = "--cluster-announce-tag", key[] = "url", value[] = "/up";
     char *argv[] = {name, option, key, value};
     ck_assert_msg(hs_conf_load(&conf, 4, argv, &result) == 0, "%s", result.why);
     ck_assert_str_eq(conf.announce_tags, "url=/up\n");
 }
-END_TEST
 
-START_TEST(a_rewritten_file_gives_the_same_tags)
+TEST(a_rewritten_file_gives_the_same_tags)
 {
     static const char file[] = "cluster-announce-tag a 1 # stays\ncluster-announce-tag b 1\n";
     static const char tags[] = "a=1\nb=2\nc=#\"it's\" \\ \xc2\xa0\nd=\n";
@@ -65,17 +62,4 @@ START_TEST(a_rewritten_file_gives_the_same_tags)
     hs_free(hs_conf_rewrite_text(&conf, &disk, text, n, &again_n, NULL, 0));
     ck_assert_uint_eq(again_n, n);
     hs_free(text);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("conf tags");
-    TCase *t = tcase_create("tags");
-    tcase_add_test(t, lines_add_up_and_the_last_value_of_a_key_wins);
-    tcase_add_test(t, an_error_names_the_line);
-    tcase_add_test(t, a_path_is_a_value_on_the_command_line);
-    tcase_add_test(t, a_rewritten_file_gives_the_same_tags);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

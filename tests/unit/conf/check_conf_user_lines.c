@@ -26,7 +26,7 @@ static const struct {
     {"# it's a comment\n\t user  app on >it's\t +ping \t\n", "it's"},
 };
 
-START_TEST(a_password_is_read_as_redis_reads_it)
+TEST(a_password_is_read_as_redis_reads_it, .loops = ROWS(files))
 {
     char *acl = (char *)file("users.acl", files[_i].text);
     ck_assert_msg(LOAD("--aclfile", acl) == 0, "%s", result.why);
@@ -34,7 +34,6 @@ START_TEST(a_password_is_read_as_redis_reads_it)
     ck_assert_msg(LOAD("--include", acl) == 0, "%s", result.why);
     ck_assert(has_password("app", files[_i].password));
 }
-END_TEST
 
 static const struct {
     const char *name, *text, *password;
@@ -48,14 +47,13 @@ static const struct {
     {"users.acl", "user app on >\"pw\"\nport 7000\n", "pw"},
 };
 
-START_TEST(any_other_included_file_has_the_quotes_of_a_configuration)
+TEST(any_other_included_file_has_the_quotes_of_a_configuration, .loops = ROWS(included))
 {
     ck_assert_int_eq(LOAD("--include", (char *)file(included[_i].name, included[_i].text)), 0);
     ck_assert(has_password("app", included[_i].password));
 }
-END_TEST
 
-START_TEST(a_relative_path_starts_at_the_final_directory)
+TEST(a_relative_path_starts_at_the_final_directory)
 {
     file("users.acl", "user app on >pw\n");
     char *main_conf = (char *)file("main.conf", "dir /\naclfile users.acl\n");
@@ -66,9 +64,8 @@ START_TEST(a_relative_path_starts_at_the_final_directory)
         "main.conf:2: cannot read the aclfile '/users.acl': No such file or directory. Give");
     ck_assert_int_eq(LOAD(main_conf, "--aclfile", ""), 0);
 }
-END_TEST
 
-START_TEST(the_configuration_wins_and_requirepass_stays)
+TEST(the_configuration_wins_and_requirepass_stays)
 {
     char *acl = (char *)file("users.acl", "user app on >file\nuser b on >file\nrole r +get\n");
     ck_assert_int_eq(LOAD("--user", "app", "on", ">line", "--aclfile", acl, "--requirepass", "r"),
@@ -77,9 +74,8 @@ START_TEST(the_configuration_wins_and_requirepass_stays)
     ck_assert(has_password("b", "file") && has_password("default", "r"));
     assert_warning(0, "users.acl:3: 'role' has no effect");
 }
-END_TEST
 
-START_TEST(the_file_never_removes_the_need_for_a_password)
+TEST(the_file_never_removes_the_need_for_a_password)
 {
     char *acl = (char *)file("users.acl", "user app on >pw\nuser default on nopass +@all\n");
     ck_assert_int_eq(LOAD("--aclfile", acl, "--requirepass", "r"), -1);
@@ -89,9 +85,8 @@ START_TEST(the_file_never_removes_the_need_for_a_password)
                      0);
     ck_assert(has_password("default", "r") && has_password("app", "pw"));
 }
-END_TEST
 
-START_TEST(an_error_names_the_line_and_no_password)
+TEST(an_error_names_the_line_and_no_password)
 {
     ck_assert_int_eq(LOAD("--aclfile", (char *)file("users.acl", "\nuser a \">top secret\"\n")),
                      -1);
@@ -100,9 +95,8 @@ START_TEST(an_error_names_the_line_and_no_password)
     assert_why("users.acl:1: write each line of an ACL file as 'user NAME RULES'");
     ck_assert_ptr_null(strstr(result.why, "secret"));
 }
-END_TEST
 
-START_TEST(a_line_has_room_for_many_rules_and_a_limit)
+TEST(a_line_has_room_for_many_rules_and_a_limit)
 {
     static char text[4 * HS_USER_LEN] = "user app on >pw";
     for (int i = 0; i < 300; i++)
@@ -112,22 +106,5 @@ START_TEST(a_line_has_room_for_many_rules_and_a_limit)
     ck_assert_int_eq(LOAD("--aclfile", (char *)file("users.acl", text)), -1);
     assert_why("users.acl:1: a line of more than");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("conf_user_lines");
-    TCase *t = tcase_create("user_lines");
-    tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
-    tcase_add_loop_test(t, a_password_is_read_as_redis_reads_it, 0,
-                        sizeof(files) / sizeof(files[0]));
-    tcase_add_loop_test(t, any_other_included_file_has_the_quotes_of_a_configuration, 0,
-                        sizeof(included) / sizeof(included[0]));
-    tcase_add_test(t, a_relative_path_starts_at_the_final_directory);
-    tcase_add_test(t, the_configuration_wins_and_requirepass_stays);
-    tcase_add_test(t, the_file_never_removes_the_need_for_a_password);
-    tcase_add_test(t, an_error_names_the_line_and_no_password);
-    tcase_add_test(t, a_line_has_room_for_many_rules_and_a_limit);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

@@ -51,7 +51,7 @@ static const char *set_user(const char *name, const char *rules)
     return hs_user_put(&conf, name, strlen(name), &u);
 }
 
-START_TEST(rules_are_shown_as_stock_servers_show_them)
+TEST(rules_are_shown_as_stock_servers_show_them, .loops = ROWS(valid))
 {
     char line[512];
     hs_conf_defaults(&conf);
@@ -62,7 +62,6 @@ START_TEST(rules_are_shown_as_stock_servers_show_them)
     ck_assert_ptr_null(set_user("u", valid[_i].text));
     ck_assert_str_eq(conf.users, line);
 }
-END_TEST
 
 static const struct {
     const char *rules, *why;
@@ -78,7 +77,7 @@ static const struct {
     {"(+get ~x", "Unmatched parenthesis in acl selector"},
 };
 
-START_TEST(a_wrong_rule_is_refused)
+TEST(a_wrong_rule_is_refused, .loops = ROWS(wrong))
 {
     hs_conf_defaults(&conf);
     const char *why = set_user("u", wrong[_i].rules);
@@ -86,10 +85,9 @@ START_TEST(a_wrong_rule_is_refused)
     ck_assert_msg(strstr(why, wrong[_i].why) != NULL, "'%s' does not say '%s'", why, wrong[_i].why);
     ck_assert_str_eq(conf.users, "");
 }
-END_TEST
 
 /* They would be other rules when the text is read again. */
-START_TEST(a_rule_with_blanks_is_refused_where_it_means_something)
+TEST(a_rule_with_blanks_is_refused_where_it_means_something)
 {
     static const char *const rules[] = {"db=0 bla", "(+get) +@all (+set)", "(+get  ~x)",
                                         "(a) b (c)"};
@@ -102,9 +100,8 @@ START_TEST(a_rule_with_blanks_is_refused_where_it_means_something)
         ck_assert_str_eq(conf.users, "");
     }
 }
-END_TEST
 
-START_TEST(names_of_users_are_words)
+TEST(names_of_users_are_words)
 {
     hs_conf_defaults(&conf);
     ck_assert_ptr_nonnull(strstr(set_user("a b", ""), "can't contain spaces"));
@@ -114,9 +111,8 @@ START_TEST(names_of_users_are_words)
     ck_assert_ptr_null(hs_conf_user(&conf, "ab on", 5));
     ck_assert_ptr_nonnull(hs_conf_user(&conf, "ab", 2));
 }
-END_TEST
 
-START_TEST(there_is_room_for_so_many_users_and_rules)
+TEST(there_is_room_for_so_many_users_and_rules)
 {
     char name[16], rule[HS_USER_PART_LEN];
     hs_conf_defaults(&conf);
@@ -148,9 +144,8 @@ START_TEST(there_is_room_for_so_many_users_and_rules)
     ck_assert_int_ge(fit, 5);
     ck_assert_uint_lt(strlen(conf.users), HS_USERS_LEN);
 }
-END_TEST
 
-START_TEST(a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_do)
+TEST(a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_do)
 {
     static char text[2 * HS_USERS_LEN];
     char *to = text;
@@ -170,9 +165,8 @@ START_TEST(a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_d
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
     assert_why("main.conf:65: user 'u64': the names and rules of all users take 131071 characters");
 }
-END_TEST
 
-START_TEST(long_lines_and_patterns_that_the_servers_accept_load)
+TEST(long_lines_and_patterns_that_the_servers_accept_load)
 {
     static char text[32768];
     char *to = text + sprintf(text, "user all on %%RW~* ~a %%R~b\nuser u on");
@@ -183,9 +177,8 @@ START_TEST(long_lines_and_patterns_that_the_servers_accept_load)
     ck_assert_msg(LOAD("--aclfile", (char *)file("users.acl", text)) == 0, "%s", result.why);
     ck_assert(conf_has_user(&conf, "all on ~* resetchannels -@all\n"));
 }
-END_TEST
 
-START_TEST(a_file_has_users_however_it_was_saved)
+TEST(a_file_has_users_however_it_was_saved, .loops = 4)
 {
     static const char *const saved[] = {
         "user bob on " HASH_PW " +@read\nport 7001\n",
@@ -201,7 +194,6 @@ START_TEST(a_file_has_users_however_it_was_saved)
         assert_warning(0,
                        "main.conf:1: this 'user bob' has no effect: line 2 defines the user again");
 }
-END_TEST
 
 static const struct {
     const char *text, *words;
@@ -214,14 +206,13 @@ static const struct {
     {"usr bob on\n", "the nearest known name is 'user'"},
 };
 
-START_TEST(a_wrong_line_is_named_without_its_password)
+TEST(a_wrong_line_is_named_without_its_password, .loops = ROWS(broken))
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", broken[_i].text)), -1);
     assert_why(broken[_i].words);
 }
-END_TEST
 
-START_TEST(the_default_user_has_requirepass_until_it_is_given_rules)
+TEST(the_default_user_has_requirepass_until_it_is_given_rules)
 {
     char text[HS_USER_LEN], why[128];
     struct hs_user u;
@@ -247,9 +238,8 @@ START_TEST(the_default_user_has_requirepass_until_it_is_given_rules)
     ck_assert_int_eq(hs_conf_set(&conf, i, "", 0, why, sizeof(why)), 0);
     ck_assert_str_eq(conf.users, "default on nopass resetchannels -@all +@read\n");
 }
-END_TEST
 
-START_TEST(guards_need_a_password_for_each_other)
+TEST(guards_need_a_password_for_each_other)
 {
     ck_assert_int_eq(LOAD("--guard", "yes", "--user", "default", "off"), 0);
     ck_assert_uint_eq(result.warnings_n, 1);
@@ -259,7 +249,6 @@ START_TEST(guards_need_a_password_for_each_other)
     ck_assert_int_eq(LOAD("--guard", "yes"), 0);
     ck_assert_uint_eq(result.warnings_n, 0);
 }
-END_TEST
 
 /* ---- CONFIG REWRITE ---- */
 
@@ -275,7 +264,7 @@ static void check_rewritten(const char *text, const char *expected)
     hs_free(out);
 }
 
-START_TEST(a_line_that_says_what_holds_is_kept)
+TEST(a_line_that_says_what_holds_is_kept)
 {
     char *main_conf = (char *)file("main.conf", "user bob on >pw +@read # mine\nuser eve off\n");
     ck_assert_int_eq(LOAD(main_conf), 0);
@@ -289,9 +278,8 @@ START_TEST(a_line_that_says_what_holds_is_kept)
                     "port 6379\n\n# Generated by CONFIG REWRITE\n"
                     "user ann on nopass resetchannels -@all\n");
 }
-END_TEST
 
-START_TEST(who_was_deleted_and_is_in_an_included_file_stays_out)
+TEST(who_was_deleted_and_is_in_an_included_file_stays_out)
 {
     char text[1200], expected[2400];
     file("other.conf", "user bob on >pw +@read\n");
@@ -303,28 +291,5 @@ START_TEST(who_was_deleted_and_is_in_an_included_file_stays_out)
     ck_assert_int_eq(LOAD((char *)file("main.conf", expected)), 0);
     check_rewritten(expected, expected);
 }
-END_TEST
 
-#define LOOP(test, table) tcase_add_loop_test(t, test, 0, (int)(sizeof(table) / sizeof((table)[0])))
-
-int main(void)
-{
-    Suite *s = suite_create("conf_users");
-    TCase *t = tcase_create("users");
-    tcase_add_checked_fixture(t, conf_files_setup, conf_files_teardown);
-    LOOP(rules_are_shown_as_stock_servers_show_them, valid);
-    LOOP(a_wrong_rule_is_refused, wrong);
-    tcase_add_test(t, long_lines_and_patterns_that_the_servers_accept_load);
-    tcase_add_test(t, a_rule_with_blanks_is_refused_where_it_means_something);
-    tcase_add_test(t, names_of_users_are_words);
-    tcase_add_test(t, there_is_room_for_so_many_users_and_rules);
-    tcase_add_test(t, a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_do);
-    tcase_add_loop_test(t, a_file_has_users_however_it_was_saved, 0, 4);
-    LOOP(a_wrong_line_is_named_without_its_password, broken);
-    tcase_add_test(t, the_default_user_has_requirepass_until_it_is_given_rules);
-    tcase_add_test(t, guards_need_a_password_for_each_other);
-    tcase_add_test(t, a_line_that_says_what_holds_is_kept);
-    tcase_add_test(t, who_was_deleted_and_is_in_an_included_file_stays_out);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = conf_files_setup, .teardown = conf_files_teardown);

@@ -104,7 +104,7 @@ static void set_up(void)
     facts.now_ms += 1000;
 }
 
-START_TEST(the_oldest_stable_address_stands_for_the_routed_address)
+TEST(the_oldest_stable_address_stands_for_the_routed_address, .loops = 6)
 {
     static const struct {
         const char *own;
@@ -127,9 +127,8 @@ START_TEST(the_oldest_stable_address_stands_for_the_routed_address)
     ck_assert_str_eq(last.routed, is_replaced_at_once ? rows[_i].routed : "");
     ck_assert_str_eq(in_the_end(), rows[_i].is_replaced ? rows[_i].own : rows[_i].routed);
 }
-END_TEST
 
-START_TEST(a_temporary_address_is_never_taken_and_is_left_at_once)
+TEST(a_temporary_address_is_never_taken_and_is_left_at_once)
 {
     add("fd00::77", 64, 3)->is_temporary = true;
     route_from("fd00::77");
@@ -138,9 +137,8 @@ START_TEST(a_temporary_address_is_never_taken_and_is_left_at_once)
     link_shows("fd00::77", HS_ADDRESS_LINKED);
     ck_assert_str_eq(after(0), "fd00::2");
 }
-END_TEST
 
-START_TEST(a_deprecated_address_gives_way)
+TEST(a_deprecated_address_gives_way)
 {
     after(0);
     add("10.9.0.44", 24, 2);
@@ -148,10 +146,9 @@ START_TEST(a_deprecated_address_gives_way)
     find(SERVICE)->is_deprecated = true;
     moves_after_ten_seconds(SERVICE, "10.9.0.44");
 }
-END_TEST
 
 /* The host's other address is in another network, in the same one, or the member has no seeds. */
-START_TEST(a_lost_address_is_replaced_at_once_and_returns_after_ten_seconds)
+TEST(a_lost_address_is_replaced_at_once_and_returns_after_ten_seconds, .loops = 3)
 {
     const char *other = _i == 1 ? "10.9.0.44" : MANAGEMENT;
     add("10.9.0.44", 24, _i == 1 ? 2 : 3);
@@ -170,9 +167,8 @@ START_TEST(a_lost_address_is_replaced_at_once_and_returns_after_ten_seconds)
     route_from(_i == 1 ? other : SERVICE);
     moves_after_ten_seconds(other, SERVICE);
 }
-END_TEST
 
-START_TEST(an_address_that_flaps_between_two_steps_starts_its_wait_again)
+TEST(an_address_that_flaps_between_two_steps_starts_its_wait_again)
 {
     lose(SERVICE);
     route_from(MANAGEMENT);
@@ -185,9 +181,8 @@ START_TEST(an_address_that_flaps_between_two_steps_starts_its_wait_again)
     add(SERVICE, 24, 2);
     moves_after_ten_seconds(MANAGEMENT, SERVICE);
 }
-END_TEST
 
-START_TEST(an_unproven_address_stays_a_proposal_until_the_working_address_is_lost)
+TEST(an_unproven_address_stays_a_proposal_until_the_working_address_is_lost)
 {
     after(0);
     link_shows(MANAGEMENT, HS_ADDRESS_ROUTED);
@@ -197,9 +192,8 @@ START_TEST(an_unproven_address_stays_a_proposal_until_the_working_address_is_los
     lose(MANAGEMENT);
     ck_assert_str_eq(after(0), SERVICE);
 }
-END_TEST
 
-START_TEST(a_proposal_is_withdrawn_once_when_its_route_ends)
+TEST(a_proposal_is_withdrawn_once_when_its_route_ends)
 {
     after(0);
     is_provable = false;
@@ -211,9 +205,8 @@ START_TEST(a_proposal_is_withdrawn_once_when_its_route_ends)
     after(0);
     ck_assert_int_eq(last.action, HS_HOST_KEEP);
 }
-END_TEST
 
-START_TEST(other_seeds_do_not_move_a_member_but_other_routes_do)
+TEST(other_seeds_do_not_move_a_member_but_other_routes_do, .loops = 2)
 {
     after(0);
     after(0);
@@ -221,9 +214,8 @@ START_TEST(other_seeds_do_not_move_a_member_but_other_routes_do)
     facts.has_new_seeds = _i == 0;
     ck_assert_str_eq(in_the_end(), _i == 0 ? SERVICE : MANAGEMENT);
 }
-END_TEST
 
-START_TEST(the_virtual_address_of_the_seeds_does_not_move_the_member_that_holds_it)
+TEST(the_virtual_address_of_the_seeds_does_not_move_the_member_that_holds_it)
 {
     snprintf(route.peer, HS_IP_LEN, "192.0.2.1");
     after(0);
@@ -231,9 +223,8 @@ START_TEST(the_virtual_address_of_the_seeds_does_not_move_the_member_that_holds_
     route_from("192.0.2.1");
     ck_assert_str_eq(in_the_end(), SERVICE);
 }
-END_TEST
 
-START_TEST(a_bound_address_is_taken_as_it_is)
+TEST(a_bound_address_is_taken_as_it_is)
 {
     add("10.9.0.44", 24, 2);
     facts.bound = (const char *[]){"127.0.0.1", "fd00::2", "10.9.0.44"};
@@ -241,9 +232,8 @@ START_TEST(a_bound_address_is_taken_as_it_is)
     ck_assert_str_eq(in_the_end(), "10.9.0.44");
     ck_assert_int_eq(facts.current_source, HS_ADDRESS_BOUND);
 }
-END_TEST
 
-START_TEST(a_host_without_a_route_reports_its_loss_once)
+TEST(a_host_without_a_route_reports_its_loss_once)
 {
     after(0);
     lose(SERVICE);
@@ -253,16 +243,14 @@ START_TEST(a_host_without_a_route_reports_its_loss_once)
     after(0);
     ck_assert_int_eq(last.action, HS_HOST_KEEP);
 }
-END_TEST
 
-START_TEST(without_the_kernels_list_the_route_decides)
+TEST(without_the_kernels_list_the_route_decides)
 {
     host.n = 0;
     ck_assert_str_eq(after(0), SERVICE);
 }
-END_TEST
 
-START_TEST(the_first_address_is_remembered_beyond_the_limit)
+TEST(the_first_address_is_remembered_beyond_the_limit)
 {
     char ip[HS_IP_LEN] = SERVICE;
     after(0);
@@ -276,9 +264,8 @@ START_TEST(the_first_address_is_remembered_beyond_the_limit)
     add(SERVICE, 24, 2);
     moves_after_ten_seconds(ip, SERVICE);
 }
-END_TEST
 
-START_TEST(the_candidates_are_the_oldest_lasting_addresses_of_eight_networks)
+TEST(the_candidates_are_the_oldest_lasting_addresses_of_eight_networks)
 {
     const char *ips[HS_HOST_CANDIDATES_MAX];
     char ip[HS_IP_LEN];
@@ -297,28 +284,5 @@ START_TEST(the_candidates_are_the_oldest_lasting_addresses_of_eight_networks)
     facts.bound_n = 0;
     ck_assert_uint_eq(hs_host_candidates(&memory, &facts, ips), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("host_choice");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, NULL);
-    tcase_add_loop_test(t, the_oldest_stable_address_stands_for_the_routed_address, 0, 6);
-    tcase_add_test(t, a_temporary_address_is_never_taken_and_is_left_at_once);
-    tcase_add_test(t, a_deprecated_address_gives_way);
-    tcase_add_loop_test(t, a_lost_address_is_replaced_at_once_and_returns_after_ten_seconds, 0, 3);
-    tcase_add_test(t, an_address_that_flaps_between_two_steps_starts_its_wait_again);
-    tcase_add_test(t, an_unproven_address_stays_a_proposal_until_the_working_address_is_lost);
-    tcase_add_loop_test(t, other_seeds_do_not_move_a_member_but_other_routes_do, 0, 2);
-    tcase_add_test(t, the_virtual_address_of_the_seeds_does_not_move_the_member_that_holds_it);
-    tcase_add_test(t, a_bound_address_is_taken_as_it_is);
-    tcase_add_test(t, a_host_without_a_route_reports_its_loss_once);
-    tcase_add_test(t, without_the_kernels_list_the_route_decides);
-    tcase_add_test(t, the_first_address_is_remembered_beyond_the_limit);
-    tcase_add_test(t, a_proposal_is_withdrawn_once_when_its_route_ends);
-    tcase_add_test(t, the_candidates_are_the_oldest_lasting_addresses_of_eight_networks);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up);

@@ -54,7 +54,7 @@ static void assert_limit(const char *group, int64_t millicores, int64_t throttle
     ck_assert_int_eq(l.throttled_ms, throttled_ms);
 }
 
-START_TEST(version_2_has_the_lowest_limit_of_the_group_and_its_ancestors)
+TEST(version_2_has_the_lowest_limit_of_the_group_and_its_ancestors)
 {
     put("proc/self/cgroup", "0::/a/b/c\n");
     put("sys/fs/cgroup/a/b/c/cpu.max", "max 100000\n");
@@ -64,9 +64,8 @@ START_TEST(version_2_has_the_lowest_limit_of_the_group_and_its_ancestors)
     put("sys/fs/cgroup/a/cpu.stat", "usage_usec 9\nnr_throttled 4\nthrottled_usec 7000\n");
     assert_limit("/a", 5, 7);
 }
-END_TEST
 
-START_TEST(version_1_goes_first_and_a_container_has_its_group_at_the_mount_point)
+TEST(version_1_goes_first_and_a_container_has_its_group_at_the_mount_point)
 {
     put("proc/self/cgroup", "0::/x\n3:cpuset:/y\n2:cpu,cpuacct:/docker/1\n1:cpuacct:/z\n");
     put("sys/fs/cgroup/x/cpu.max", "1000 100000\n");
@@ -77,9 +76,8 @@ START_TEST(version_1_goes_first_and_a_container_has_its_group_at_the_mount_point
     put("sys/fs/cgroup/cpu/cpu.stat", "nr_throttled 4\nthrottled_time 3000000\n");
     assert_limit("/", 250, 3);
 }
-END_TEST
 
-START_TEST(missing_or_damaged_files_and_a_long_path_show_no_limit)
+TEST(missing_or_damaged_files_and_a_long_path_show_no_limit)
 {
     char line[HS_CPU_GROUP_LEN + 8];
 
@@ -94,7 +92,6 @@ START_TEST(missing_or_damaged_files_and_a_long_path_show_no_limit)
     put("proc/self/cgroup", line);
     assert_limit("", 0, 0);
 }
-END_TEST
 
 static uint32_t look(struct hs_cpu_throttling *t, int64_t millicores, int64_t throttled_ms)
 {
@@ -104,7 +101,7 @@ static uint32_t look(struct hs_cpu_throttling *t, int64_t millicores, int64_t th
     return t->percent;
 }
 
-START_TEST(throttling_is_shown_from_5_percent_for_a_minute_or_until_the_limit_changes)
+TEST(throttling_is_shown_from_5_percent_for_a_minute_or_until_the_limit_changes)
 {
     struct hs_cpu_throttling t = {0};
 
@@ -116,18 +113,5 @@ START_TEST(throttling_is_shown_from_5_percent_for_a_minute_or_until_the_limit_ch
     ck_assert_uint_eq(look(&t, 5, 30000), 100);
     ck_assert_uint_eq(look(&t, 50, 9000), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("host/cpu_limit");
-    TCase *t = tcase_create("cpu_limit");
-
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, version_2_has_the_lowest_limit_of_the_group_and_its_ancestors);
-    tcase_add_test(t, version_1_goes_first_and_a_container_has_its_group_at_the_mount_point);
-    tcase_add_test(t, missing_or_damaged_files_and_a_long_path_show_no_limit);
-    tcase_add_test(t, throttling_is_shown_from_5_percent_for_a_minute_or_until_the_limit_changes);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -48,7 +48,7 @@ static void check_same(const struct hs_topo *a, const struct hs_topo *b)
     ck_assert_mem_eq(a->importing, b->importing, a->importing_n * sizeof(*a->importing));
 }
 
-START_TEST(all_that_a_restart_reads_comes_back_from_the_disk)
+TEST(all_that_a_restart_reads_comes_back_from_the_disk)
 {
     static const uint32_t cuts[] = {1, 3, 4, 5, 100, 8190, HS_SLOTS - 1, HS_SLOTS};
     struct hs_topo *t = hs_topo_create(3, 2, 1), *back;
@@ -82,11 +82,10 @@ START_TEST(all_that_a_restart_reads_comes_back_from_the_disk)
     hs_free(p);
     identities_fini(&known);
 }
-END_TEST
 
 /* Views in another order, of other flags and masters, and of one node with another
  * epoch; and more nodes than there is room for at first. */
-START_TEST(what_views_say_alike_is_kept_once)
+TEST(what_views_say_alike_is_kept_once)
 {
     struct hs_topo *t = hs_topo_create(200, 0, 1), *back;
     struct identities known = {0};
@@ -117,9 +116,8 @@ START_TEST(what_views_say_alike_is_kept_once)
     hs_free(b);
     identities_fini(&known);
 }
-END_TEST
 
-START_TEST(runs_of_slots_end_where_the_owner_changes)
+TEST(runs_of_slots_end_where_the_owner_changes)
 {
     struct hs_topo *t = hs_topo_create(1, 0, 1);
 
@@ -134,9 +132,8 @@ START_TEST(runs_of_slots_end_where_the_owner_changes)
     ck_assert_uint_eq(view_run_end(t, 100), HS_SLOTS);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_handshake_is_not_on_the_disk)
+TEST(a_handshake_is_not_on_the_disk)
 {
     struct hs_sim *s = hs_sim_create(&one_node);
     struct hs_cmd meet = {.type = HS_CMD_MEET,
@@ -155,9 +152,8 @@ START_TEST(a_handshake_is_not_on_the_disk)
     hs_topo_destroy(t);
     hs_sim_destroy(s);
 }
-END_TEST
 
-START_TEST(a_node_that_died_before_its_first_save_cannot_come_back)
+TEST(a_node_that_died_before_its_first_save_cannot_come_back)
 {
     struct hs_sim *s = hs_sim_create(&one_node);
 
@@ -167,9 +163,8 @@ START_TEST(a_node_that_died_before_its_first_save_cannot_come_back)
                                       "before its first save was done");
     hs_sim_destroy(s);
 }
-END_TEST
 
-START_TEST(without_copies_of_what_is_saved_a_second_loss_of_power_loses_nothing_either)
+TEST(without_copies_of_what_is_saved_a_second_loss_of_power_loses_nothing_either)
 {
     for (uint64_t seed = 1; seed < 10; seed++) {
         struct hs_sim_opts opts = {.nodes = 1, .seed = seed, .forget_disks = true};
@@ -180,20 +175,4 @@ START_TEST(without_copies_of_what_is_saved_a_second_loss_of_power_loses_nothing_
         ck_assert_uint_eq(view_of(s, 0)->nodes[0].config_epoch, 1);
         hs_sim_destroy(s);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("sim/disk");
-    TCase *tc = tcase_create("disk");
-
-    tcase_add_test(tc, all_that_a_restart_reads_comes_back_from_the_disk);
-    tcase_add_test(tc, what_views_say_alike_is_kept_once);
-    tcase_add_test(tc, runs_of_slots_end_where_the_owner_changes);
-    tcase_add_test(tc, a_handshake_is_not_on_the_disk);
-    tcase_add_test(tc, a_node_that_died_before_its_first_save_cannot_come_back);
-    tcase_add_test(tc, without_copies_of_what_is_saved_a_second_loss_of_power_loses_nothing_either);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -22,7 +22,7 @@ static void teardown(void)
     s = NULL;
 }
 
-START_TEST(events_come_in_order_of_time_and_then_of_posting)
+TEST(events_come_in_order_of_time_and_then_of_posting)
 {
     static const int64_t at[] = {50, 10, 50, 30, 10, 20};
     static const uint32_t order[] = {1, 4, 5, 3, 0, 2};
@@ -42,10 +42,9 @@ START_TEST(events_come_in_order_of_time_and_then_of_posting)
     }
     ck_assert(!event_pop(s, &e));
 }
-END_TEST
 
 /* Against a search through all that wait. Few moments, so that many are equal. */
-START_TEST(events_come_in_order_however_they_are_posted)
+TEST(events_come_in_order_however_they_are_posted)
 {
     enum { WAITING = 200, ROUNDS = 20000 };
     struct heap_entry waiting[WAITING], e;
@@ -79,7 +78,6 @@ START_TEST(events_come_in_order_however_they_are_posted)
         waiting[first] = waiting[--n];
     }
 }
-END_TEST
 
 static uint64_t hash_of(const char *story)
 {
@@ -92,7 +90,7 @@ static uint64_t hash_of(const char *story)
     return hash;
 }
 
-START_TEST(one_seed_is_one_run_and_another_seed_is_another)
+TEST(one_seed_is_one_run_and_another_seed_is_another)
 {
     const char *story = "nodes 6; masters 3; timeout 1s; at 9s kill 0; at 15s heal; at 30s heal";
 
@@ -101,19 +99,17 @@ START_TEST(one_seed_is_one_run_and_another_seed_is_another)
                       hash_of("nodes 6; masters 3; timeout 1s; seed 2; at 9s kill 0;"
                               "at 15s heal; at 30s heal"));
 }
-END_TEST
 
 /* Also clang's, which comes to the arguments of a call in another order than gcc. */
-START_TEST(a_seed_tells_one_day_whatever_compiled_it)
+TEST(a_seed_tells_one_day_whatever_compiled_it)
 {
     char story[4096];
 
     hs_sim_random_story(1, story, sizeof(story));
     ck_assert_ptr_nonnull(strstr(story, "\nat 27437ms slow 9 by 1894ms\n"));
 }
-END_TEST
 
-START_TEST(a_clock_that_runs_fast_shows_more_time_and_never_goes_back)
+TEST(a_clock_that_runs_fast_shows_more_time_and_never_goes_back)
 {
     int64_t before;
 
@@ -124,9 +120,8 @@ START_TEST(a_clock_that_runs_fast_shows_more_time_and_never_goes_back)
     hs_sim_run(s);
     ck_assert_int_eq(clocks_now(s, 0).mono.ms - before, 10500);
 }
-END_TEST
 
-START_TEST(a_blocked_direction_is_blocked_until_it_is_healed)
+TEST(a_blocked_direction_is_blocked_until_it_is_healed)
 {
     begin("nodes 4; alone; for 10s; at 1s cut 0-1 -> 2; at 5s heal network");
     hs_sim_run_until(s, 2000);
@@ -135,9 +130,8 @@ START_TEST(a_blocked_direction_is_blocked_until_it_is_healed)
     hs_sim_run(s);
     ck_assert(!net_blocked(s, 0, 2));
 }
-END_TEST
 
-START_TEST(a_phrase_acts_once_on_a_frame_and_the_smallest_bandwidth_holds)
+TEST(a_phrase_acts_once_on_a_frame_and_the_smallest_bandwidth_holds)
 {
     begin("nodes 4; alone; for 10s; at 1s slow all by 5ms; flaky all by 10%; clog all by 20KB/s;"
           "at 3s slow 0 -> 1 by 7ms; flaky 1 by 5%; clog 2 by 3KB/s; clog 0-1 by 30KB/s");
@@ -152,7 +146,6 @@ START_TEST(a_phrase_acts_once_on_a_frame_and_the_smallest_bandwidth_holds)
     ck_assert_int_eq(net_amount(s, RULE_CLOG, 0, 1), 20);
     ck_assert_int_eq(net_amount(s, RULE_CLOG, 0, 2), 3);
 }
-END_TEST
 
 static void ends_with(const char *story, const char *error)
 {
@@ -162,7 +155,7 @@ static void ends_with(const char *story, const char *error)
     teardown();
 }
 
-START_TEST(what_a_node_does_not_do_ends_the_run_unless_it_was_only_tried)
+TEST(what_a_node_does_not_do_ends_the_run_unless_it_was_only_tried)
 {
     ends_with("at 9s command 0 failover",
               "at 9.000 s, node 0: refuses a command of the story: it is a master");
@@ -171,9 +164,8 @@ START_TEST(what_a_node_does_not_do_ends_the_run_unless_it_was_only_tried)
     ends_with("at 9s move 3 to 4",
               "at 9.000 s, node 3: cannot move to the address of node 4, which runs");
 }
-END_TEST
 
-START_TEST(one_fault_of_the_network_too_many_is_named)
+TEST(one_fault_of_the_network_too_many_is_named)
 {
     char story[8192] = "nodes 4; alone; at 1s ";
 
@@ -184,9 +176,8 @@ START_TEST(one_fault_of_the_network_too_many_is_named)
     ck_assert_str_eq(hs_sim_error(s),
                      "at 1.000 s, the network has 64 faults, and no more at a time");
 }
-END_TEST
 
-START_TEST(what_a_crash_leaves_is_what_was_durable)
+TEST(what_a_crash_leaves_is_what_was_durable)
 {
     begin("nodes 3; masters 3; timeout 1s; at 9s stick disk 1; at 10s command 1 bumpepoch; "
           "at 12s kill 1; at 13s restart 1; at 14s heal");
@@ -196,9 +187,8 @@ START_TEST(what_a_crash_leaves_is_what_was_durable)
     ck_assert_uint_eq(view_of(s, 1)->nodes[0].config_epoch, 2);
     ck_assert_msg(hs_sim_run(s), "%s", hs_sim_error(s));
 }
-END_TEST
 
-START_TEST(what_cannot_happen_is_refused_before_anything_does)
+TEST(what_cannot_happen_is_refused_before_anything_does)
 {
     static const char *const bad[] = {"at 1s kill 9",
                                       "at 1s kill dancers",
@@ -232,9 +222,8 @@ START_TEST(what_cannot_happen_is_refused_before_anything_does)
         ck_assert_msg(!hs_sim_story_check(s, bad[k]), "%s", bad[k]);
     ck_assert_uint_eq(s->steps_n, 0);
 }
-END_TEST
 
-START_TEST(what_is_refused_is_named_with_what_it_has_to_be)
+TEST(what_is_refused_is_named_with_what_it_has_to_be)
 {
     static const char *const cases[][2] = {
         {"at 1s kill 0\nat 2s dance",
@@ -253,9 +242,8 @@ START_TEST(what_is_refused_is_named_with_what_it_has_to_be)
         ck_assert_str_eq(hs_sim_error(s), cases[k][1]);
     }
 }
-END_TEST
 
-START_TEST(everything_that_can_happen_is_taken)
+TEST(everything_that_can_happen_is_taken)
 {
     static const char *const good[] = {
         "unplug host 1; restart zone 2; break 1,3-4; kill 2 replicas; kill 33% of masters",
@@ -278,9 +266,8 @@ START_TEST(everything_that_can_happen_is_taken)
     for (size_t k = 0; k < sizeof(good) / sizeof(good[0]); k++)
         ck_assert_msg(hs_sim_story_check(s, good[k]), "%s", hs_sim_error(s));
 }
-END_TEST
 
-START_TEST(sets_of_nodes_are_what_they_say)
+TEST(sets_of_nodes_are_what_they_say)
 {
     static const struct {
         const char *words[3];
@@ -301,10 +288,9 @@ START_TEST(sets_of_nodes_are_what_they_say)
             ck_assert_int_eq(set[i], cases[k].set[i] - '0');
     }
 }
-END_TEST
 
 /* Two of three copies are in other zones, and so on other hosts. */
-START_TEST(copies_of_a_shard_live_apart)
+TEST(copies_of_a_shard_live_apart)
 {
     uint8_t set[18];
 
@@ -323,39 +309,12 @@ START_TEST(copies_of_a_shard_live_apart)
     ck_assert(!hs_sim_story_check(s, "at 1s kill host 6"));
     ck_assert(!hs_sim_story_check(s, "at 1s kill zone 3"));
 }
-END_TEST
 
-START_TEST(an_expectation_that_is_not_met_ends_the_run)
+TEST(an_expectation_that_is_not_met_ends_the_run)
 {
     begin("nodes 3; alone; at 1s expect agree within 2s");
     ck_assert(!hs_sim_run(s));
     ck_assert_ptr_nonnull(strstr(hs_sim_error(s), "at 3.000 s, expected: agree"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("sim_net");
-    TCase *tc = tcase_create("net");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, events_come_in_order_of_time_and_then_of_posting);
-    tcase_add_test(tc, events_come_in_order_however_they_are_posted);
-    tcase_add_test(tc, one_seed_is_one_run_and_another_seed_is_another);
-    tcase_add_test(tc, a_seed_tells_one_day_whatever_compiled_it);
-    tcase_add_test(tc, a_clock_that_runs_fast_shows_more_time_and_never_goes_back);
-    tcase_add_test(tc, a_blocked_direction_is_blocked_until_it_is_healed);
-    tcase_add_test(tc, a_phrase_acts_once_on_a_frame_and_the_smallest_bandwidth_holds);
-    tcase_add_test(tc, what_a_node_does_not_do_ends_the_run_unless_it_was_only_tried);
-    tcase_add_test(tc, one_fault_of_the_network_too_many_is_named);
-    tcase_add_test(tc, what_a_crash_leaves_is_what_was_durable);
-    tcase_add_test(tc, what_cannot_happen_is_refused_before_anything_does);
-    tcase_add_test(tc, what_is_refused_is_named_with_what_it_has_to_be);
-    tcase_add_test(tc, everything_that_can_happen_is_taken);
-    tcase_add_test(tc, sets_of_nodes_are_what_they_say);
-    tcase_add_test(tc, copies_of_a_shard_live_apart);
-    tcase_add_test(tc, an_expectation_that_is_not_met_ends_the_run);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown, .timeout_s = 120);

@@ -24,7 +24,7 @@ static const struct {
     {"at 20s reshard 2800-2819 to 0 in 100ms; at 25s expect failed 0", false},
 };
 
-START_TEST(only_a_race_is_the_known_limit)
+TEST(only_a_race_is_the_known_limit, .loops = ROWS(failures))
 {
     struct hs_sim *s = hs_sim_create(&(struct hs_sim_opts){.nodes = 10, .masters = 6, .seed = 3});
     ck_assert_msg(hs_sim_story(s, failures[_i].story), "%s", hs_sim_error(s));
@@ -33,10 +33,9 @@ START_TEST(only_a_race_is_the_known_limit)
     ck_assert_msg(hs_sim_result(s)->known_limit == limit, "%s", hs_sim_error(s));
     hs_sim_destroy(s);
 }
-END_TEST
 
 /* Node 3 replaces node 0, and the partition keeps the news from nodes 0 and 2. */
-START_TEST(a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epoch)
+TEST(a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epoch)
 {
     struct hs_sim *s = hs_sim_create(&(struct hs_sim_opts){.nodes = 9, .masters = 3, .seed = 3});
     const char *story = "at 20s slow disk 3 1s; command 3 failover force;"
@@ -47,26 +46,12 @@ START_TEST(a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epo
     ck_assert_msg(hs_sim_result(s)->known_limit == HS_SIM_SHARD_VOTED_TWICE, "%s", hs_sim_error(s));
     hs_sim_destroy(s);
 }
-END_TEST
 
-START_TEST(known_limits_may_exceed_their_rate_only_by_chance)
+TEST(known_limits_may_exceed_their_rate_only_by_chance)
 {
     ck_assert(hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 1, 12));
     ck_assert(!hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 2, 12));
     ck_assert(hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 59, 10000));
     ck_assert(!hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 60, 10000));
     ck_assert(!hs_sim_limit_is_rare(HS_SIM_SHARD_VOTED_TWICE, 6, 10000));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("sim races");
-    TCase *tc = tcase_create("races");
-    tcase_add_loop_test(tc, only_a_race_is_the_known_limit, 0,
-                        sizeof(failures) / sizeof(failures[0]));
-    tcase_add_test(tc, a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epoch);
-    tcase_add_test(tc, known_limits_may_exceed_their_rate_only_by_chance);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -77,7 +77,7 @@ static size_t turn_of(const struct hs_rendering *x)
     return ((const struct order *)hs_rendering_args(x))->turn;
 }
 
-START_TEST(equal_requests_share_only_a_rendering_that_has_not_begun)
+TEST(equal_requests_share_only_a_rendering_that_has_not_begun)
 {
     create(0, 0);
     is_held = true;
@@ -95,7 +95,6 @@ START_TEST(equal_requests_share_only_a_rendering_that_has_not_begun)
     hs_rendering_drop(queued);
     hs_rendering_drop(other);
 }
-END_TEST
 
 static struct hs_rendered render_slowly(void *ctx, void *args, struct hs_quota *quota)
 {
@@ -106,7 +105,7 @@ static struct hs_rendered render_slowly(void *ctx, void *args, struct hs_quota *
 }
 
 /* With a negative credit, the first rendering uses up the thread's share. */
-START_TEST(beyond_its_share_the_thread_renders_only_rare_queries)
+TEST(beyond_its_share_the_thread_renders_only_rare_queries)
 {
     struct order o = {.bytes = 10};
     renderer = hs_renderer_create(
@@ -121,9 +120,8 @@ START_TEST(beyond_its_share_the_thread_renders_only_rare_queries)
     hs_rendering_drop(repeated);
     hs_rendering_drop(rare);
 }
-END_TEST
 
-START_TEST(a_text_may_reach_the_limit_but_not_exceed_it)
+TEST(a_text_may_reach_the_limit_but_not_exceed_it)
 {
     create(FOR_EVER_MS, 0);
     struct hs_rendering *beyond = start(HS_RENDER_BYTES_MAX + 1), *at = start(HS_RENDER_BYTES_MAX);
@@ -133,9 +131,8 @@ START_TEST(a_text_may_reach_the_limit_but_not_exceed_it)
     hs_rendering_drop(beyond);
     hs_rendering_drop(at);
 }
-END_TEST
 
-START_TEST(unread_texts_fill_the_spare_memory_and_twice_the_largest_text)
+TEST(unread_texts_fill_the_spare_memory_and_twice_the_largest_text)
 {
     struct hs_rendering *unread[6];
     create(1, FOR_EVER_MS);
@@ -148,9 +145,8 @@ START_TEST(unread_texts_fill_the_spare_memory_and_twice_the_largest_text)
     for (size_t i = 0; i < 6; i++)
         hs_rendering_drop(unread[i]);
 }
-END_TEST
 
-START_TEST(a_rendering_waits_for_the_memory_of_an_overdue_text)
+TEST(a_rendering_waits_for_the_memory_of_an_overdue_text, .loops = 2)
 {
     create(FOR_EVER_MS, _i == 0 ? 1 : FOR_EVER_MS);
     struct hs_rendering *first = start(40 * (size_t)MIB);
@@ -172,9 +168,8 @@ START_TEST(a_rendering_waits_for_the_memory_of_an_overdue_text)
     hs_rendering_drop(third);
     hs_rendering_drop(fourth);
 }
-END_TEST
 
-START_TEST(stalled_readers_are_overdue_before_a_rendering_gives_up)
+TEST(stalled_readers_are_overdue_before_a_rendering_gives_up)
 {
     enum { DEFAULT_WAIT_MS = 2000, TEXTS = 3 };
     struct hs_rendering *texts[TEXTS];
@@ -192,9 +187,8 @@ START_TEST(stalled_readers_are_overdue_before_a_rendering_gives_up)
     for (size_t i = 0; i < TEXTS; i++)
         hs_rendering_drop(texts[i]);
 }
-END_TEST
 
-START_TEST(a_buffer_keeps_its_bytes_and_wastes_less_than_one_step)
+TEST(a_buffer_keeps_its_bytes_and_wastes_less_than_one_step)
 {
     char *p = NULL;
     size_t max = 0, n = 0;
@@ -210,21 +204,5 @@ START_TEST(a_buffer_keeps_its_bytes_and_wastes_less_than_one_step)
     ck_assert_uint_eq(same_n, n);
     hs_free(p);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("sync renderer");
-    TCase *t = tcase_create("all");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, NULL, tear_down);
-    tcase_add_test(t, equal_requests_share_only_a_rendering_that_has_not_begun);
-    tcase_add_test(t, beyond_its_share_the_thread_renders_only_rare_queries);
-    tcase_add_test(t, a_text_may_reach_the_limit_but_not_exceed_it);
-    tcase_add_test(t, unread_texts_fill_the_spare_memory_and_twice_the_largest_text);
-    tcase_add_loop_test(t, a_rendering_waits_for_the_memory_of_an_overdue_text, 0, 2);
-    tcase_add_test(t, stalled_readers_are_overdue_before_a_rendering_gives_up);
-    tcase_add_test(t, a_buffer_keeps_its_bytes_and_wastes_less_than_one_step);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.teardown = tear_down, .timeout_s = 120);

@@ -38,7 +38,7 @@ static int count_resident(void)
     return n;
 }
 
-START_TEST(the_scratch_memory_of_a_rendering_does_not_stay_resident)
+TEST(the_scratch_memory_of_a_rendering_does_not_stay_resident)
 {
     struct hs_renderer *r =
         hs_renderer_create(&(struct hs_renderer_conf){.name = "render", .wake = wake});
@@ -52,14 +52,5 @@ START_TEST(the_scratch_memory_of_a_rendering_does_not_stay_resident)
     hs_rendering_drop(x);
     hs_renderer_destroy(r);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("sync renderer rest");
-    TCase *tc = tcase_create("all");
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, the_scratch_memory_of_a_rendering_does_not_stay_resident);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 60);

@@ -20,7 +20,7 @@ static struct item slots[SLOTS_N];
 static struct item_ring ring;
 static struct hs_wake wake;
 
-START_TEST(holds_one_less_than_its_slots)
+TEST(holds_one_less_than_its_slots)
 {
     struct item it = {0};
 
@@ -34,9 +34,8 @@ START_TEST(holds_one_less_than_its_slots)
     ck_assert(item_ring_pop(&ring, &it));
     ck_assert(item_ring_push(&ring, &it));
 }
-END_TEST
 
-START_TEST(an_empty_ring_gives_nothing)
+TEST(an_empty_ring_gives_nothing)
 {
     struct item it = {.seq = 42};
 
@@ -47,10 +46,9 @@ START_TEST(an_empty_ring_gives_nothing)
     ck_assert_uint_eq(it.seq, 42);
     ck_assert(!item_ring_pop(&ring, &it));
 }
-END_TEST
 
 /* Or an idle program would come to have memory for all of them. */
-START_TEST(an_empty_ring_can_give_the_memory_of_its_slots_back)
+TEST(an_empty_ring_can_give_the_memory_of_its_slots_back)
 {
     enum { MANY = 1 << 16, PAGE = 4096, PAGES = MANY * sizeof(struct item) / PAGE };
     struct item *table = hs_reserve(MANY * sizeof(struct item)), it = {.seq = 42};
@@ -78,7 +76,6 @@ START_TEST(an_empty_ring_can_give_the_memory_of_its_slots_back)
     ck_assert_uint_eq(it.seq, 42);
     hs_free(table);
 }
-END_TEST
 
 static void *produce(void *arg)
 {
@@ -108,7 +105,7 @@ static bool pop_or_sleep(struct item *it)
     return found;
 }
 
-START_TEST(a_sleeping_consumer_sees_every_item_in_order)
+TEST(a_sleeping_consumer_sees_every_item_in_order)
 {
     pthread_t producer;
     struct item it;
@@ -127,18 +124,5 @@ START_TEST(a_sleeping_consumer_sees_every_item_in_order)
     pthread_join(producer, NULL);
     hs_wake_fini(&wake);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("ring");
-    TCase *tc = tcase_create("spsc");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, holds_one_less_than_its_slots);
-    tcase_add_test(tc, an_empty_ring_gives_nothing);
-    tcase_add_test(tc, an_empty_ring_can_give_the_memory_of_its_slots_back);
-    tcase_add_test(tc, a_sleeping_consumer_sees_every_item_in_order);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

@@ -58,16 +58,15 @@ static void setup(void)
     ck_assert_ptr_nonnull(snapshot);
 }
 
-START_TEST(before_the_first_publish_there_is_nothing_to_see)
+TEST(before_the_first_publish_there_is_nothing_to_see)
 {
     ck_assert_ptr_null(hs_snapshot_begin(snapshot, 0));
     hs_snapshot_end(snapshot, 0);
     hs_snapshot_destroy(snapshot);
     hs_snapshot_destroy(NULL);
 }
-END_TEST
 
-START_TEST(a_reader_keeps_what_it_began_with_until_it_ends)
+TEST(a_reader_keeps_what_it_began_with_until_it_ends)
 {
     ck_assert(hs_snapshot_publish(snapshot, make(1)));
     const void *seen = hs_snapshot_begin(snapshot, 0);
@@ -86,16 +85,14 @@ START_TEST(a_reader_keeps_what_it_began_with_until_it_ends)
     hs_snapshot_destroy(snapshot);
     ck_assert_int_eq(destroyed_n, 2);
 }
-END_TEST
 
-START_TEST(destroying_frees_the_retired_ones_too)
+TEST(destroying_frees_the_retired_ones_too)
 {
     for (uint64_t i = 1; i <= 5; i++)
         ck_assert(hs_snapshot_publish(snapshot, make(i)));
     hs_snapshot_destroy(snapshot);
     ck_assert_int_eq(destroyed_n, 5);
 }
-END_TEST
 
 static void *read_until_over(void *arg)
 {
@@ -117,7 +114,7 @@ static void *read_until_over(void *arg)
     return (void *)bad_n;
 }
 
-START_TEST(readers_under_a_busy_writer_never_see_freed_memory)
+TEST(readers_under_a_busy_writer_never_see_freed_memory)
 {
     pthread_t readers[READERS_N];
     uint32_t numbers[READERS_N] = {0, 1, 2};
@@ -145,19 +142,5 @@ START_TEST(readers_under_a_busy_writer_never_see_freed_memory)
     hs_snapshot_destroy(snapshot);
     ck_assert_int_eq(destroyed_n, published_n);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("ring snapshot");
-    TCase *tc = tcase_create("snapshot");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, before_the_first_publish_there_is_nothing_to_see);
-    tcase_add_test(tc, a_reader_keeps_what_it_began_with_until_it_ends);
-    tcase_add_test(tc, destroying_frees_the_retired_ones_too);
-    tcase_add_test(tc, readers_under_a_busy_writer_never_see_freed_memory);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .timeout_s = 120);

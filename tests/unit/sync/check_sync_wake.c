@@ -28,23 +28,21 @@ static bool rings(void)
     return poll(&p, 1, 0) == 1;
 }
 
-START_TEST(a_post_to_one_who_is_awake_rings_nothing)
+TEST(a_post_to_one_who_is_awake_rings_nothing)
 {
     hs_wake_post(&wake);
     ck_assert(!rings());
 }
-END_TEST
 
-START_TEST(a_sleep_is_rung_once_however_many_post)
+TEST(a_sleep_is_rung_once_however_many_post)
 {
     hs_doze_begin(&wake.doze);
     ck_assert(hs_doze_must_wake(&wake.doze));
     ck_assert(!hs_doze_must_wake(&wake.doze));
     hs_doze_end(&wake.doze);
 }
-END_TEST
 
-START_TEST(a_post_before_the_wait_ends_it_at_once_and_the_bell_is_emptied)
+TEST(a_post_before_the_wait_ends_it_at_once_and_the_bell_is_emptied)
 {
     hs_doze_begin(&wake.doze);
     hs_wake_post(&wake);
@@ -52,9 +50,8 @@ START_TEST(a_post_before_the_wait_ends_it_at_once_and_the_bell_is_emptied)
     hs_doze_end(&wake.doze);
     ck_assert(!rings());
 }
-END_TEST
 
-START_TEST(a_wait_ends_at_its_timeout)
+TEST(a_wait_ends_at_its_timeout)
 {
     int64_t before = hs_clock().mono.ms;
 
@@ -63,9 +60,8 @@ START_TEST(a_wait_ends_at_its_timeout)
     hs_doze_end(&wake.doze);
     ck_assert_int_ge(hs_clock().mono.ms - before, 29);
 }
-END_TEST
 
-START_TEST(a_forced_wake_rings_even_one_who_is_awake)
+TEST(a_forced_wake_rings_even_one_who_is_awake)
 {
     hs_wake_force(&wake);
     ck_assert(rings());
@@ -73,7 +69,6 @@ START_TEST(a_forced_wake_rings_even_one_who_is_awake)
     ck_assert(!rings());
     hs_wake_clear(&wake); /* empty already: does not block */
 }
-END_TEST
 
 /* The two sides of a doze, reduced to what they depend on: the producer writes
  * the item and looks at the flag, the consumer raises the flag and looks for
@@ -111,7 +106,7 @@ static void *litmus_producer(void *arg)
     return NULL;
 }
 
-START_TEST(either_the_consumer_finds_the_item_or_the_producer_finds_the_flag)
+TEST(either_the_consumer_finds_the_item_or_the_producer_finds_the_flag)
 {
     pthread_t producer;
     int lost_n = 0;
@@ -133,7 +128,6 @@ START_TEST(either_the_consumer_finds_the_item_or_the_producer_finds_the_flag)
     pthread_join(producer, NULL);
     ck_assert_int_eq(lost_n, 0);
 }
-END_TEST
 
 static void *post_later(void *arg)
 {
@@ -143,7 +137,7 @@ static void *post_later(void *arg)
 }
 
 /* A lost post would exceed the test's time limit. */
-START_TEST(a_post_before_or_during_a_park_ends_only_that_park)
+TEST(a_post_before_or_during_a_park_ends_only_that_park)
 {
     pthread_t thread;
 
@@ -157,22 +151,5 @@ START_TEST(a_post_before_or_during_a_park_ends_only_that_park)
     hs_wake_park(&wake, 30);
     ck_assert_int_ge(hs_clock().mono.ms - before, 29);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("ring wake");
-    TCase *tc = tcase_create("wake");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_post_to_one_who_is_awake_rings_nothing);
-    tcase_add_test(tc, a_sleep_is_rung_once_however_many_post);
-    tcase_add_test(tc, a_post_before_the_wait_ends_it_at_once_and_the_bell_is_emptied);
-    tcase_add_test(tc, a_wait_ends_at_its_timeout);
-    tcase_add_test(tc, a_forced_wake_rings_even_one_who_is_awake);
-    tcase_add_test(tc, either_the_consumer_finds_the_item_or_the_producer_finds_the_flag);
-    tcase_add_test(tc, a_post_before_or_during_a_park_ends_only_that_park);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

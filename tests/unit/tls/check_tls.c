@@ -4,7 +4,7 @@
 
 static const size_t steps[] = {1, 2, 5, 6, 17, 1000, 4096};
 
-START_TEST(bytes_arrive_whatever_the_pieces)
+TEST(bytes_arrive_whatever_the_pieces, .loops = ROWS(steps))
 {
     static uint8_t text[100000];
     for (size_t i = 0; i < sizeof(text); i++)
@@ -25,9 +25,8 @@ START_TEST(bytes_arrive_whatever_the_pieces)
     ck_assert_uint_eq(hs_tls_pending(a.s) + hs_tls_pending(b.s), 0);
     close_ends();
 }
-END_TEST
 
-START_TEST(a_goodbye_is_told_from_a_failure)
+TEST(a_goodbye_is_told_from_a_failure)
 {
     open_ends(tls, tls);
     shake_well();
@@ -39,9 +38,8 @@ START_TEST(a_goodbye_is_told_from_a_failure)
     ck_assert_int_eq(b.state, HS_TLS_CLOSED);
     close_ends();
 }
-END_TEST
 
-START_TEST(a_handshake_that_stops_anywhere_only_waits)
+TEST(a_handshake_that_stops_anywhere_only_waits)
 {
     for (size_t stop = 0; stop < 400; stop += 13) {
         open_ends(tls, tls);
@@ -53,7 +51,6 @@ START_TEST(a_handshake_that_stops_anywhere_only_waits)
         close_ends();
     }
 }
-END_TEST
 
 static const struct {
     const char *bytes, *why;
@@ -66,7 +63,7 @@ static const struct {
     {"\x15\x03\x01\x00\x02\x02\x28", ""},
 };
 
-START_TEST(what_is_no_tls_fails_with_a_reason_and_stays_failed)
+TEST(what_is_no_tls_fails_with_a_reason_and_stays_failed, .loops = ROWS(not_tls))
 {
     size_t used;
     open_ends(tls, tls);
@@ -79,9 +76,8 @@ START_TEST(what_is_no_tls_fails_with_a_reason_and_stays_failed)
     ck_assert_uint_eq(ERR_peek_error(), 0);
     close_ends();
 }
-END_TEST
 
-START_TEST(a_changed_byte_is_noticed_and_none_of_it_is_passed_on)
+TEST(a_changed_byte_is_noticed_and_none_of_it_is_passed_on)
 {
     for (size_t at = 0; at < 40; at++) {
         uint8_t record[64];
@@ -98,7 +94,6 @@ START_TEST(a_changed_byte_is_noticed_and_none_of_it_is_passed_on)
         close_ends();
     }
 }
-END_TEST
 
 static const struct {
     const char *dials, *dials_ca, *answers_why, *dials_why;
@@ -109,7 +104,7 @@ static const struct {
      "in certificate chain"},
 };
 
-START_TEST(a_certificate_of_another_authority_is_refused_with_the_reason)
+TEST(a_certificate_of_another_authority_is_refused_with_the_reason, .loops = ROWS(strangers))
 {
     char file[32];
     struct hs_conf other = conf;
@@ -127,7 +122,6 @@ START_TEST(a_certificate_of_another_authority_is_refused_with_the_reason)
     close_ends();
     hs_tls_destroy(t);
 }
-END_TEST
 
 /* A client of OpenSSL's own: it may have no certificate, or one that has ended,
  * or a session to resume, which our sessions cannot. */
@@ -203,7 +197,7 @@ static const struct {
     {HS_TLS_CLIENT_PORT, HS_TLS_AUTH_NO, NULL, NULL},
 };
 
-START_TEST(who_is_let_in_depends_on_the_port_and_the_directive)
+TEST(who_is_let_in_depends_on_the_port_and_the_directive, .loops = ROWS(callers))
 {
     conf.tls_auth_clients = callers[_i].auth;
     struct hs_tls *t = with_keys(&conf);
@@ -215,9 +209,8 @@ START_TEST(who_is_let_in_depends_on_the_port_and_the_directive)
     hs_tls_close(b.s);
     hs_tls_destroy(t);
 }
-END_TEST
 
-START_TEST(a_session_of_the_client_port_opens_no_bus_link)
+TEST(a_session_of_the_client_port_opens_no_bus_link)
 {
     conf.tls_auth_clients = HS_TLS_AUTH_OPTIONAL;
     conf.tls_session_caching = true;
@@ -249,9 +242,8 @@ START_TEST(a_session_of_the_client_port_opens_no_bus_link)
     SSL_CTX_free(ctx);
     hs_tls_destroy(t);
 }
-END_TEST
 
-START_TEST(what_nobody_takes_is_bounded)
+TEST(what_nobody_takes_is_bounded)
 {
     static const uint8_t record[HS_TLS_RECORD_MAX];
     size_t n = 0;
@@ -263,9 +255,8 @@ START_TEST(what_nobody_takes_is_bounded)
     ck_assert_uint_le(hs_tls_pending(a.s), HS_TLS_OUT_MAX);
     close_ends();
 }
-END_TEST
 
-START_TEST(a_peers_certificate_has_a_name)
+TEST(a_peers_certificate_has_a_name)
 {
     open_ends(tls, tls);
     shake_well();
@@ -274,21 +265,5 @@ START_TEST(a_peers_certificate_has_a_name)
     ck_assert(!hs_tls_peer_is(b.s, "other", 5));
     close_ends();
 }
-END_TEST
 
-int main(void)
-{
-    TCase *t;
-    Suite *s = tls_suite("tls", &t);
-    LOOP(bytes_arrive_whatever_the_pieces, steps);
-    tcase_add_test(t, a_goodbye_is_told_from_a_failure);
-    tcase_add_test(t, a_handshake_that_stops_anywhere_only_waits);
-    LOOP(what_is_no_tls_fails_with_a_reason_and_stays_failed, not_tls);
-    tcase_add_test(t, a_changed_byte_is_noticed_and_none_of_it_is_passed_on);
-    LOOP(a_certificate_of_another_authority_is_refused_with_the_reason, strangers);
-    LOOP(who_is_let_in_depends_on_the_port_and_the_directive, callers);
-    tcase_add_test(t, a_session_of_the_client_port_opens_no_bus_link);
-    tcase_add_test(t, what_nobody_takes_is_bounded);
-    tcase_add_test(t, a_peers_certificate_has_a_name);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

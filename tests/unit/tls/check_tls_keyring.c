@@ -73,7 +73,7 @@ static int connect_to(struct hs_keyring *from, struct hs_keyring *to)
     return shake(hs_keyring_open(from, true), hs_keyring_open(to, false));
 }
 
-START_TEST(the_first_key_connects_and_all_keys_are_accepted)
+TEST(the_first_key_connects_and_all_keys_are_accepted)
 {
     ck_assert(load(a, fresh, old));
     ck_assert_int_eq(connect_to(b, a), 2);
@@ -81,9 +81,8 @@ START_TEST(the_first_key_connects_and_all_keys_are_accepted)
     ck_assert_ptr_nonnull(strstr(hs_tls_why(server), "not in this node's cluster-key-file"));
     ck_assert_ptr_nonnull(strstr(hs_tls_why(client), "does not have the key"));
 }
-END_TEST
 
-START_TEST(a_handshake_has_forward_secrecy_and_leaves_no_ticket)
+TEST(a_handshake_has_forward_secrecy_and_leaves_no_ticket)
 {
     SSL *ssl = SSL_new(hs_keyring_probe(a));
     ck_assert_int_eq(shake(tls_session_open(ssl, true), hs_keyring_open(b, false)), 2);
@@ -91,16 +90,14 @@ START_TEST(a_handshake_has_forward_secrecy_and_leaves_no_ticket)
     ck_assert_str_eq(SSL_get_cipher_name(ssl), "TLS_AES_128_GCM_SHA256");
     ck_assert_uint_eq(hs_tls_pending(server), 0);
 }
-END_TEST
 
-START_TEST(a_reflected_link_fails_but_a_probe_reaches_its_own_process)
+TEST(a_reflected_link_fails_but_a_probe_reaches_its_own_process)
 {
     ck_assert_int_eq(connect_to(a, a), 0);
     ck_assert_ptr_nonnull(strstr(hs_tls_why(server), "itself"));
     ck_assert_int_eq(
         shake(hs_tls_open_client(hs_keyring_probe(a), NULL, NULL), hs_keyring_open(a, false)), 2);
 }
-END_TEST
 
 static SSL_CTX *context_with_certificate(void)
 {
@@ -116,7 +113,7 @@ static SSL_CTX *context_with_certificate(void)
     return ctx;
 }
 
-START_TEST(a_certificate_never_replaces_the_key)
+TEST(a_certificate_never_replaces_the_key)
 {
     SSL_CTX *ctx = context_with_certificate();
     ck_assert_int_eq(
@@ -129,7 +126,6 @@ START_TEST(a_certificate_never_replaces_the_key)
     ck_assert(!hs_tls_write(client, (const uint8_t *)"x", 1));
     SSL_CTX_free(ctx);
 }
-END_TEST
 
 static int offer_public_id(SSL *ssl, const EVP_MD *digest, const uint8_t **identity, size_t *n,
                            SSL_SESSION **session)
@@ -146,7 +142,7 @@ static int offer_public_id(SSL *ssl, const EVP_MD *digest, const uint8_t **ident
            SSL_SESSION_set_protocol_version(*session, TLS1_3_VERSION);
 }
 
-START_TEST(the_public_id_without_the_secret_is_refused)
+TEST(the_public_id_without_the_secret_is_refused)
 {
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     SSL_CTX_set_psk_use_session_callback(ctx, offer_public_id);
@@ -154,9 +150,8 @@ START_TEST(the_public_id_without_the_secret_is_refused)
     ck_assert_uint_eq(tls_session_key(server), hs_keyring_ids(a).v[0]);
     SSL_CTX_free(ctx);
 }
-END_TEST
 
-START_TEST(only_the_removal_of_its_key_revokes_a_session)
+TEST(only_the_removal_of_its_key_revokes_a_session)
 {
     ck_assert_int_eq(connect_to(a, b), 2);
     ck_assert(load(b, fresh, old) && !hs_keyring_is_revoked(b, server));
@@ -164,9 +159,8 @@ START_TEST(only_the_removal_of_its_key_revokes_a_session)
     ck_assert(load(b, fresh, "") && hs_keyring_is_revoked(b, server));
     ck_assert_uint_eq(hs_keyring_removals(b), 1);
 }
-END_TEST
 
-START_TEST(a_damaged_file_is_refused_and_the_keys_stay)
+TEST(a_damaged_file_is_refused_and_the_keys_stay)
 {
     char many[(HS_KEYS_MAX + 1) * HS_KEY_TEXT_LEN], key[HS_KEY_TEXT_LEN];
     size_t n = 0;
@@ -180,9 +174,8 @@ START_TEST(a_damaged_file_is_refused_and_the_keys_stay)
     ck_assert(!load_bytes(a, many, n) && strstr(why, ":9: there are more than 8") != NULL);
     ck_assert_int_eq(connect_to(a, b), 2);
 }
-END_TEST
 
-START_TEST(a_file_works_however_it_was_saved)
+TEST(a_file_works_however_it_was_saved)
 {
     char text[512], wide[512] = "\xff\xfe";
     int n = snprintf(text, sizeof(text), "\xef\xbb\xbf# keys\r\n\r\n %s # new\r\t%s", fresh, old);
@@ -192,21 +185,5 @@ START_TEST(a_file_works_however_it_was_saved)
     ck_assert(load_bytes(b, wide, 2 + 2 * strlen(fresh)));
     ck_assert_int_eq(connect_to(a, b), 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("tls_keyring");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, the_first_key_connects_and_all_keys_are_accepted);
-    tcase_add_test(t, a_handshake_has_forward_secrecy_and_leaves_no_ticket);
-    tcase_add_test(t, a_reflected_link_fails_but_a_probe_reaches_its_own_process);
-    tcase_add_test(t, a_certificate_never_replaces_the_key);
-    tcase_add_test(t, the_public_id_without_the_secret_is_refused);
-    tcase_add_test(t, only_the_removal_of_its_key_revokes_a_session);
-    tcase_add_test(t, a_damaged_file_is_refused_and_the_keys_stay);
-    tcase_add_test(t, a_file_works_however_it_was_saved);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

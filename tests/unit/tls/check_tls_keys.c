@@ -33,7 +33,7 @@ static void set_file(char *to, const char *file)
         path_to(to, file);
 }
 
-START_TEST(files_are_checked_as_a_whole_and_the_wrong_one_is_named)
+TEST(files_are_checked_as_a_whole_and_the_wrong_one_is_named, .loops = ROWS(files))
 {
     set_file(conf.tls_cert_file, files[_i].cert);
     set_file(conf.tls_key_file, files[_i].key);
@@ -49,7 +49,6 @@ START_TEST(files_are_checked_as_a_whole_and_the_wrong_one_is_named)
     hs_tls_keys_free(k);
     ck_assert_uint_eq(ERR_peek_error(), 0);
 }
-END_TEST
 
 static bool is_served_by(const char *name)
 {
@@ -60,7 +59,7 @@ static bool is_served_by(const char *name)
     return is;
 }
 
-START_TEST(keys_outside_their_dates_load_but_replace_no_valid_keys)
+TEST(keys_outside_their_dates_load_but_replace_no_valid_keys, .loops = 2)
 {
     struct hs_conf next = conf;
     use(&next, _i == 0 ? "expired" : "future");
@@ -74,9 +73,8 @@ START_TEST(keys_outside_their_dates_load_but_replace_no_valid_keys)
     ck_assert(hs_tls_adopt(tls, hs_tls_load(&next, why, sizeof(why))));
     ck_assert(!hs_tls_active_dates(tls).has_waiting && is_served_by("two"));
 }
-END_TEST
 
-START_TEST(new_keys_are_for_new_sessions_and_old_sessions_go_on)
+TEST(new_keys_are_for_new_sessions_and_old_sessions_go_on)
 {
     open_ends(tls, tls);
     shake_well();
@@ -89,9 +87,8 @@ START_TEST(new_keys_are_for_new_sessions_and_old_sessions_go_on)
     close_ends();
     ck_assert(is_served_by("two"));
 }
-END_TEST
 
-START_TEST(a_reload_reads_the_same_files_and_gives_way_to_newer_keys)
+TEST(a_reload_reads_the_same_files_and_gives_way_to_newer_keys)
 {
     struct hs_tls_keys *slow = hs_tls_load_again(tls, why, sizeof(why));
     struct hs_conf next = conf;
@@ -104,15 +101,5 @@ START_TEST(a_reload_reads_the_same_files_and_gives_way_to_newer_keys)
     ck_assert_msg(strstr(why, "two.crt") != NULL, "%s", why);
     ck_assert(is_served_by("two"));
 }
-END_TEST
 
-int main(void)
-{
-    TCase *t;
-    Suite *s = tls_suite("tls_keys", &t);
-    LOOP(files_are_checked_as_a_whole_and_the_wrong_one_is_named, files);
-    tcase_add_loop_test(t, keys_outside_their_dates_load_but_replace_no_valid_keys, 0, 2);
-    tcase_add_test(t, new_keys_are_for_new_sessions_and_old_sessions_go_on);
-    tcase_add_test(t, a_reload_reads_the_same_files_and_gives_way_to_newer_keys);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -46,7 +46,7 @@ static void let_go(void)
     close(fd);
 }
 
-START_TEST(keys_are_there_once_when_they_are_read)
+TEST(keys_are_there_once_when_they_are_read)
 {
     struct hs_tls_keys *keys = NULL;
     struct hs_tls_loader *l = hs_tls_loader_create();
@@ -69,9 +69,8 @@ START_TEST(keys_are_there_once_when_they_are_read)
     sem_wait(&read_n);
     hs_tls_loader_destroy(l);
 }
-END_TEST
 
-START_TEST(one_read_hangs_at_most_and_is_forgotten_when_nobody_waits)
+TEST(one_read_hangs_at_most_and_is_forgotten_when_nobody_waits)
 {
     struct hs_tls_keys *keys = NULL;
     struct hs_tls_loader *l = hs_tls_loader_create();
@@ -91,7 +90,6 @@ START_TEST(one_read_hangs_at_most_and_is_forgotten_when_nobody_waits)
     hs_tls_loader_destroy(l); /* or the test would hang, too */
     let_go();
 }
-END_TEST
 
 static struct hs_tls_loader *loader_at_exit;
 static int pipe_at_exit;
@@ -109,25 +107,17 @@ static void finish_read_at_exit(void)
     hs_tls_loader_destroy(loader_at_exit);
 }
 
-START_TEST(a_read_may_end_while_the_process_exits)
+TEST(a_read_may_end_while_the_process_exits)
 {
     loader_at_exit = hs_tls_loader_create();
     begin_hanging(loader_at_exit);
     pipe_at_exit = open(pipe_path, O_WRONLY | O_CLOEXEC);
     ck_assert_int_ge(pipe_at_exit, 0);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
-    Suite *s = suite_create("tls_loader");
-    TCase *t = tcase_create("tls_loader");
     atexit(finish_read_at_exit);
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, set_up_loader, teardown);
-    tcase_add_test(t, keys_are_there_once_when_they_are_read);
-    tcase_add_test(t, one_read_hangs_at_most_and_is_forgotten_when_nobody_waits);
-    tcase_add_test(t, a_read_may_end_while_the_process_exits);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = set_up_loader, .teardown = teardown, .timeout_s = 120);

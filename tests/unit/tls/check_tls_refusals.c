@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "tls_ends.h"
 
-START_TEST(refusals_are_counted_in_a_row_and_the_oldest_gives_way)
+TEST(refusals_are_counted_in_a_row_and_the_oldest_gives_way)
 {
     static struct hs_tls_refusal got[HS_TLS_REFUSALS_MAX];
     hs_mono at = {100000};
@@ -27,12 +27,5 @@ START_TEST(refusals_are_counted_in_a_row_and_the_oldest_gives_way)
     ck_assert_str_eq(got[0].ip, "10.0.0.1");
     ck_assert_str_eq(got[1].ip, ip); /* in the place of the one longest ago */
 }
-END_TEST
 
-int main(void)
-{
-    TCase *t;
-    Suite *s = tls_suite("tls_refusals", &t);
-    tcase_add_test(t, refusals_are_counted_in_a_row_and_the_oldest_gives_way);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -8,6 +8,7 @@ static struct cert ca;
 
 static void setup_ca(void)
 {
+    setup();
     ca = cert_make("roles", NULL, -CERT_DAY_S, CERT_DAY_S);
     cert_write(dir, "roles", &ca, NULL);
     path_to(conf.tls_ca_cert_file, "roles.crt");
@@ -16,6 +17,7 @@ static void setup_ca(void)
 static void teardown_ca(void)
 {
     cert_free(&ca);
+    teardown();
 }
 
 static void issue(const char *name, const char *extension, const char *value, long from_s)
@@ -70,7 +72,7 @@ static const struct {
     {MONITOR_NOT_ASKED, "extendedKeyUsage", "serverAuth", NULL},
 };
 
-START_TEST(each_role_needs_its_usage_whatever_the_dates)
+TEST(each_role_needs_its_usage_whatever_the_dates, .loops = ROWS(usages))
 {
     become(usages[_i].node);
     for (long days = -5; days <= 3; days += 4) { /* expired, valid, not valid yet */
@@ -78,9 +80,8 @@ START_TEST(each_role_needs_its_usage_whatever_the_dates)
         expect(usages[_i].refusal);
     }
 }
-END_TEST
 
-START_TEST(two_certificates_may_share_the_roles_of_the_bus)
+TEST(two_certificates_may_share_the_roles_of_the_bus)
 {
     issue("out", "extendedKeyUsage", "clientAuth", -60);
     issue("in", "extendedKeyUsage", "serverAuth", -60);
@@ -91,17 +92,15 @@ START_TEST(two_certificates_may_share_the_roles_of_the_bus)
     path_to(conf.tls_client_key_file, "in.key");
     expect("tls-client-cert-file '");
 }
-END_TEST
 
-START_TEST(only_the_bus_needs_a_certificate_of_a_trusted_authority)
+TEST(only_the_bus_needs_a_certificate_of_a_trusted_authority, .loops = MONITOR + 1)
 {
     use(&conf, "stranger");
     become((enum node)_i);
     expect(_i == BUS ? "unable to get local issuer certificate. Append any intermediate" : NULL);
 }
-END_TEST
 
-START_TEST(each_step_of_the_rotation_of_an_authority_loads)
+TEST(each_step_of_the_rotation_of_an_authority_loads)
 {
     path_to(conf.tls_ca_cert_file, "bundle");
     append("bundle", "ca.crt ca2.crt");
@@ -111,9 +110,8 @@ START_TEST(each_step_of_the_rotation_of_an_authority_loads)
     path_to(conf.tls_ca_cert_file, "ca2.crt");
     expect(NULL);
 }
-END_TEST
 
-START_TEST(an_intermediate_must_be_present_and_allow_both_roles)
+TEST(an_intermediate_must_be_present_and_allow_both_roles, .loops = 2)
 {
     struct cert middle = cert_make("middle", &ca, -60, CERT_DAY_S);
     cert_extend(&middle, &ca, "basicConstraints", "CA:TRUE");
@@ -129,9 +127,8 @@ START_TEST(an_intermediate_must_be_present_and_allow_both_roles)
     append("leaf.crt", "middle.crt");
     expect(_i == 1 ? "allow clientAuth" : NULL);
 }
-END_TEST
 
-START_TEST(a_key_of_another_type_is_refused)
+TEST(a_key_of_another_type_is_refused, .loops = MONITOR + 1)
 {
     struct cert other = {ca.x, EVP_PKEY_Q_keygen(NULL, NULL, "ED25519")};
     cert_write(dir, "other", &other, NULL);
@@ -140,9 +137,8 @@ START_TEST(a_key_of_another_type_is_refused)
     path_to(conf.tls_key_file, "other.key");
     expect("other.key': the key is of another type than tls-cert-file");
 }
-END_TEST
 
-START_TEST(the_ciphers_must_fit_the_key)
+TEST(the_ciphers_must_fit_the_key)
 {
     issue("leaf", "extendedKeyUsage", "serverAuth,clientAuth", -60);
     snprintf(conf.tls_protocols, sizeof(conf.tls_protocols), "TLSv1.2");
@@ -151,7 +147,6 @@ START_TEST(the_ciphers_must_fit_the_key)
     snprintf(conf.tls_ciphers, sizeof(conf.tls_ciphers), "aRSA");
     expect("could not connect: no shared cipher");
 }
-END_TEST
 
 static const struct {
     const char *name, *alternative;
@@ -174,7 +169,7 @@ static bool connects(struct hs_tls *from, struct hs_tls *to, enum hs_tls_side si
     return ok;
 }
 
-START_TEST(the_expected_name_binds_both_directions_of_the_bus_but_no_client)
+TEST(the_expected_name_binds_both_directions_of_the_bus_but_no_client, .loops = ROWS(peers))
 {
     issue(peers[_i].name, "subjectAltName", peers[_i].alternative, -60);
     struct hs_tls *peer = with_keys(&conf);
@@ -189,20 +184,5 @@ START_TEST(the_expected_name_binds_both_directions_of_the_bus_but_no_client)
     hs_tls_destroy(peer);
     hs_tls_destroy(own);
 }
-END_TEST
 
-int main(void)
-{
-    TCase *t;
-    Suite *s = tls_suite("tls_roles", &t);
-    tcase_add_checked_fixture(t, setup_ca, teardown_ca);
-    LOOP(each_role_needs_its_usage_whatever_the_dates, usages);
-    tcase_add_test(t, two_certificates_may_share_the_roles_of_the_bus);
-    tcase_add_loop_test(t, only_the_bus_needs_a_certificate_of_a_trusted_authority, 0, MONITOR + 1);
-    tcase_add_test(t, each_step_of_the_rotation_of_an_authority_loads);
-    tcase_add_loop_test(t, an_intermediate_must_be_present_and_allow_both_roles, 0, 2);
-    tcase_add_loop_test(t, a_key_of_another_type_is_refused, 0, MONITOR + 1);
-    tcase_add_test(t, the_ciphers_must_fit_the_key);
-    LOOP(the_expected_name_binds_both_directions_of_the_bus_but_no_client, peers);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup_ca, .teardown = teardown_ca, .timeout_s = 120);

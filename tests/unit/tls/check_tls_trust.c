@@ -123,7 +123,7 @@ static void check(struct hs_tls *peer, enum change change, enum names names, enu
     hs_tls_destroy(own);
 }
 
-START_TEST(a_session_ends_exactly_if_a_new_handshake_would_fail)
+TEST(a_session_ends_exactly_if_a_new_handshake_would_fail, .loops = CHANGES)
 {
     write_certificates();
     trust(&conf, CAS_AFTER[SAME_CAS], false);
@@ -137,9 +137,8 @@ START_TEST(a_session_ends_exactly_if_a_new_handshake_would_fail)
                       (bits & 1) != 0, (bits & 2) != 0);
     hs_tls_destroy(peer);
 }
-END_TEST
 
-START_TEST(a_client_that_needs_no_certificate_stays)
+TEST(a_client_that_needs_no_certificate_stays, .loops = 2)
 {
     conf.tls_cluster = false;
     conf.tls_auth_clients = _i == 0 ? HS_TLS_AUTH_NO : HS_TLS_AUTH_YES;
@@ -153,13 +152,5 @@ START_TEST(a_client_that_needs_no_certificate_stays)
     close_ends();
     hs_tls_destroy(own);
 }
-END_TEST
 
-int main(void)
-{
-    TCase *t;
-    Suite *s = tls_suite("tls_trust", &t);
-    tcase_add_loop_test(t, a_session_ends_exactly_if_a_new_handshake_would_fail, 0, CHANGES);
-    tcase_add_loop_test(t, a_client_that_needs_no_certificate_stays, 0, 2);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

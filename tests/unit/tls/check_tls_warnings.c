@@ -4,7 +4,7 @@
 
 #include <sys/stat.h>
 
-START_TEST(a_key_that_others_can_read_is_told)
+TEST(a_key_that_others_can_read_is_told)
 {
     ck_assert_int_eq(chmod(conf.tls_key_file, 0640), 0);
     struct hs_tls_keys *k = hs_tls_load(&conf, why, sizeof(why));
@@ -18,10 +18,9 @@ START_TEST(a_key_that_others_can_read_is_told)
     ck_assert_str_eq(hs_tls_keys_warning(k), "");
     hs_tls_keys_free(k);
 }
-END_TEST
 
 /* Nobody would have a certificate that is accepted. */
-START_TEST(a_directory_in_which_no_authority_can_be_found_is_told)
+TEST(a_directory_in_which_no_authority_can_be_found_is_told)
 {
     char link[sizeof(dir) + 16];
     ck_assert_int_eq(chmod(conf.tls_key_file, 0600), 0);
@@ -36,10 +35,9 @@ START_TEST(a_directory_in_which_no_authority_can_be_found_is_told)
     ck_assert_str_eq(hs_tls_keys_warning(k), "");
     hs_tls_keys_free(k);
 }
-END_TEST
 
 /* Root's key that a service reads by its group is as it should be. */
-START_TEST(a_key_that_its_group_may_read_is_fine_if_that_is_not_ours)
+TEST(a_key_that_its_group_may_read_is_fine_if_that_is_not_ours)
 {
     bool is_given = chown(conf.tls_key_file, (uid_t)-1, 12345) == 0; /* only root can */
     ck_assert_int_eq(chmod(conf.tls_key_file, 0640), 0);
@@ -51,14 +49,5 @@ START_TEST(a_key_that_its_group_may_read_is_fine_if_that_is_not_ours)
     ck_assert_str_ne(hs_tls_keys_warning(k), "");
     hs_tls_keys_free(k);
 }
-END_TEST
 
-int main(void)
-{
-    TCase *t;
-    Suite *s = tls_suite("tls_warnings", &t);
-    tcase_add_test(t, a_key_that_others_can_read_is_told);
-    tcase_add_test(t, a_directory_in_which_no_authority_can_be_found_is_told);
-    tcase_add_test(t, a_key_that_its_group_may_read_is_fine_if_that_is_not_ours);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

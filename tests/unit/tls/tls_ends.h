@@ -140,16 +140,4 @@ static inline void shake_well(void)
     ck_assert_msg(b.state == HS_TLS_OK, "%s", hs_tls_why(b.s));
 }
 
-static inline Suite *tls_suite(const char *name, TCase **t)
-{
-    Suite *s = suite_create(name);
-    *t = tcase_create(name);
-    tcase_set_timeout(*t, 120);
-    tcase_add_checked_fixture(*t, setup, teardown);
-    suite_add_tcase(s, *t);
-    return s;
-}
-
-#define LOOP(test, table) tcase_add_loop_test(t, test, 0, (int)(sizeof(table) / sizeof((table)[0])))
-
 #endif

@@ -43,16 +43,15 @@ static void check_shown(const char *ip_a, const char *ip_b)
     ck_assert_ptr_nonnull(strstr(fake_run("cluster replicas " B), D " 127.0.0.1:7003@17003 "));
 }
 
-START_TEST(addresses_for_clients_are_of_the_readers_family)
+TEST(addresses_for_clients_are_of_the_readers_family)
 {
     announce_for_clients();
     check_shown("10.0.0.1", "10.0.0.2");
     reopen_over_ipv6();
     check_shown("127.0.0.1", "cafe::2");
 }
-END_TEST
 
-START_TEST(a_name_is_preferred_to_an_address_for_clients)
+TEST(a_name_is_preferred_to_an_address_for_clients)
 {
     announce_for_clients();
     fake.topo->nodes[1].hostname = "h.example";
@@ -62,16 +61,14 @@ START_TEST(a_name_is_preferred_to_an_address_for_clients)
         "*4\r\n$9\r\nh.example\r\n:7001\r\n" BULK_ID(B) "*2\r\n$2\r\nip\r\n$8\r\n10.0.0.2\r\n"));
     ck_reply("get afn", "-MOVED 191 h.example:7001\r\n");
 }
-END_TEST
 
-START_TEST(both_families_share_a_reply_where_nobody_announces_addresses_for_clients)
+TEST(both_families_share_a_reply_where_nobody_announces_addresses_for_clients)
 {
     fake_run("cluster nodes");
     fake.topo->nodes[1].port = 9999;
     reopen_over_ipv6();
     ck_assert_ptr_null(strstr(fake_run("cluster nodes"), "9999"));
 }
-END_TEST
 
 static void ck_has(const char *command, const char *part)
 {
@@ -79,7 +76,7 @@ static void ck_has(const char *command, const char *part)
     ck_assert_msg(strstr(reply, part) != NULL, "%s: no %s in %s", command, part, reply);
 }
 
-START_TEST(ports_for_clients_are_what_clients_are_told)
+TEST(ports_for_clients_are_what_clients_are_told)
 {
     fake.topo->nodes[1].client_port = 6390;
     fake.topo->nodes[1].client_tls_port = 6391;
@@ -91,9 +88,8 @@ START_TEST(ports_for_clients_are_what_clients_are_told)
     fake.topo->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     ck_has("info replication", "master_port:7001\r\n");
 }
-END_TEST
 
-START_TEST(the_zone_stands_where_valkey_9_has_it)
+TEST(the_zone_stands_where_valkey_9_has_it)
 {
     static const char zone[] = "$17\r\navailability-zone\r\n$4\r\naz-1\r\n";
     char part[128];
@@ -107,16 +103,5 @@ START_TEST(the_zone_stands_where_valkey_9_has_it)
     ck_has("hello 3", "$17\r\navailability_zone\r\n$4\r\naz-2\r\n");
     ck_has("info server", "\r\navailability_zone:az-2\r\n");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        addresses_for_clients_are_of_the_readers_family,
-        a_name_is_preferred_to_an_address_for_clients,
-        both_families_share_a_reply_where_nobody_announces_addresses_for_clients,
-        ports_for_clients_are_what_clients_are_told,
-        the_zone_stands_where_valkey_9_has_it,
-    };
-    return hs_test_main(fake_suite("admin_announced", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -411,15 +411,4 @@ static inline void ck_line(const char *line, const char *expected)
                   "%s: got %s instead of %s", line, reply, expected);
 }
 
-static inline Suite *fake_suite(const char *name, const TTest *const *tests, size_t n)
-{
-    Suite *s = suite_create(name);
-    TCase *t = tcase_create(name);
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    for (size_t i = 0; i < n; i++)
-        tcase_add_test(t, tests[i]);
-    suite_add_tcase(s, t);
-    return s;
-}
-
 #endif

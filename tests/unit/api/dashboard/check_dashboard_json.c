@@ -20,14 +20,13 @@ static void ck_out(const char *wanted)
     out.n = 0;
 }
 
-START_TEST(an_events_line_becomes_an_object)
+TEST(an_events_line_becomes_an_object)
 {
     hs_dashboard_put_event(&out, "+name", 7,
                            "node=ab old=- new=a%3D%22%C3%BC%FF slots=0-1,3 odd=%4 x");
     ck_out("{\"event\":\"+name\",\"at_ms\":7,\"node\":\"ab\",\"old\":\"\","
            "\"new\":\"a=\\\"\xc3\xbc\\ufffd\",\"slots\":\"0-1,3\",\"odd\":\"%4\"}");
 }
-END_TEST
 
 /* ---- a view ---- */
 
@@ -53,7 +52,7 @@ static bool has(const char *text)
     return memmem(out.p, out.n, text, strlen(text)) != NULL;
 }
 
-START_TEST(a_suspect_has_its_accusers)
+TEST(a_suspect_has_its_accusers)
 {
     struct hs_topo *t = view();
     struct hs_dashboard_about about = {.node_timeout_ms = 2000};
@@ -69,9 +68,8 @@ START_TEST(a_suspect_has_its_accusers)
     ck_assert(has("dddd\"}]"));
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(one_node_comes_with_its_shard_and_nobody_else)
+TEST(one_node_comes_with_its_shard_and_nobody_else)
 {
     struct hs_topo *t = view();
     for (uint32_t i = 0; i < 4; i++) {
@@ -85,9 +83,8 @@ START_TEST(one_node_comes_with_its_shard_and_nobody_else)
     }
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(what_one_host_would_take_with_it_is_told)
+TEST(what_one_host_would_take_with_it_is_told)
 {
     struct hs_topo *t = view();
     struct hs_dashboard_about about = {.node_timeout_ms = 2000};
@@ -102,9 +99,8 @@ START_TEST(what_one_host_would_take_with_it_is_told)
     ck_assert(has("\"one_zone\":{\"shards\":1,"));
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(guards_are_told_apart)
+TEST(guards_are_told_apart)
 {
     struct hs_topo *t = view();
     static struct hs_health_report report;
@@ -126,9 +122,8 @@ START_TEST(guards_are_told_apart)
     ck_assert_ptr_null(memmem(third + 1, (size_t)(guard - third), "\n", 1)); /* its own line */
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(every_file_the_page_names_is_there)
+TEST(every_file_the_page_names_is_there)
 {
     struct hs_dashboard_file page, file;
     char path[64] = "/";
@@ -148,20 +143,5 @@ START_TEST(every_file_the_page_names_is_there)
     ck_assert_uint_ge(n, 3); /* its icon, its style and its program */
     ck_assert(!hs_dashboard_file("/web/page.js", &file));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("page/json");
-    TCase *tc = tcase_create("json");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, an_events_line_becomes_an_object);
-    tcase_add_test(tc, a_suspect_has_its_accusers);
-    tcase_add_test(tc, one_node_comes_with_its_shard_and_nobody_else);
-    tcase_add_test(tc, what_one_host_would_take_with_it_is_told);
-    tcase_add_test(tc, guards_are_told_apart);
-    tcase_add_test(tc, every_file_the_page_names_is_there);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -89,14 +89,13 @@ static const struct {
     {"q=ccc", ""},
 };
 
-START_TEST(the_table_has_the_matching_members_in_order)
+TEST(the_table_has_the_matching_members_in_order, .loops = ROWS(tables))
 {
     for (int cached = 0; cached < 2; cached++) {
         ck_assert(render(tables[_i].parameters));
         ck_assert_str_eq(values("members", "name"), tables[_i].members);
     }
 }
-END_TEST
 
 static const struct {
     const char *parameters, *key, *wanted;
@@ -113,32 +112,29 @@ static const struct {
     {"service=none", "instance", ""},
 };
 
-START_TEST(a_service_lists_its_instances_with_their_reasons)
+TEST(a_service_lists_its_instances_with_their_reasons, .loops = ROWS(services))
 {
     ck_assert(render(services[_i].parameters));
     ck_assert_str_eq(values("instances", services[_i].key), services[_i].wanted);
 }
-END_TEST
 
-START_TEST(an_instance_has_its_checks_and_a_chosen_member_its_reasons)
+TEST(an_instance_has_its_checks_and_a_chosen_member_its_reasons)
 {
     ck_assert(render("service=db&node=bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"));
     ck_assert_ptr_nonnull(
         strstr(out.p, "\"checks\":[[\"alive\",\"\"],[\"Disk\",\"connection refused\"]]"));
     ck_assert_str_eq(values("chosen", "reason"), "ready check-fails check-fails ready");
 }
-END_TEST
 
-START_TEST(a_preferred_zone_is_a_reason)
+TEST(a_preferred_zone_is_a_reason)
 {
     fleet.source.prefers_zone = true;
     ck_assert(render("service=shop"));
     ck_assert_str_eq(values("instances", "reason"),
                      "member-failed member-unstable check-fails ready ready other-zone");
 }
-END_TEST
 
-START_TEST(a_search_stops_at_its_budget_and_then_reads_only_changed_members)
+TEST(a_search_stops_at_its_budget_and_then_reads_only_changed_members)
 {
     int calls_n = 1;
     fleet.source.search_max = 1;
@@ -153,9 +149,8 @@ START_TEST(a_search_stops_at_its_budget_and_then_reads_only_changed_members)
     ck_assert(render("q=canary"));
     ck_assert_str_eq(values("members", "name"), "m2 m1");
 }
-END_TEST
 
-START_TEST(the_cache_drops_the_word_that_was_used_longest_ago)
+TEST(the_cache_drops_the_word_that_was_used_longest_ago)
 {
     char parameters[16];
     for (int i = 0; i <= VIEW_CACHED_WORDS; i++) {
@@ -166,10 +161,9 @@ START_TEST(the_cache_drops_the_word_that_was_used_longest_ago)
     ck_assert(render("q=w1"));
     ck_assert(!render("q=w0"));
 }
-END_TEST
 
 /* Every length of a word at every position covers the ends of the search's blocks. */
-START_TEST(every_part_of_a_tag_is_found_in_any_case)
+TEST(every_part_of_a_tag_is_found_in_any_case)
 {
     static const char tag[] = SAMPLE_LONG_TAG;
     for (size_t from = 0; from < strlen(tag); from++) {
@@ -184,9 +178,8 @@ START_TEST(every_part_of_a_tag_is_found_in_any_case)
         }
     }
 }
-END_TEST
 
-START_TEST(the_pages_together_are_the_sorted_list)
+TEST(the_pages_together_are_the_sorted_list, .loops = 2)
 {
     enum { PAGE = 7, ROWS = 60 };
     struct view_row rows[ROWS];
@@ -202,9 +195,8 @@ START_TEST(the_pages_together_are_the_sorted_list)
         }
     }
 }
-END_TEST
 
-START_TEST(a_parameter_beyond_its_limit_is_refused)
+TEST(a_parameter_beyond_its_limit_is_refused)
 {
     struct hs_view_query q = {.filter = NULL};
     char text[HS_VIEW_FILTER_MAX + 2] = "";
@@ -217,24 +209,5 @@ START_TEST(a_parameter_beyond_its_limit_is_refused)
     ck_assert_ptr_nonnull(hs_view_query_set(&q, "services_from", "-1"));
     ck_assert_ptr_nonnull(hs_view_query_set(&q, "sort", "-"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("dashboard view");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_loop_test(t, the_table_has_the_matching_members_in_order, 0,
-                        sizeof(tables) / sizeof(tables[0]));
-    tcase_add_loop_test(t, a_service_lists_its_instances_with_their_reasons, 0,
-                        sizeof(services) / sizeof(services[0]));
-    tcase_add_test(t, an_instance_has_its_checks_and_a_chosen_member_its_reasons);
-    tcase_add_test(t, a_preferred_zone_is_a_reason);
-    tcase_add_test(t, a_search_stops_at_its_budget_and_then_reads_only_changed_members);
-    tcase_add_test(t, the_cache_drops_the_word_that_was_used_longest_ago);
-    tcase_add_test(t, every_part_of_a_tag_is_found_in_any_case);
-    tcase_add_loop_test(t, the_pages_together_are_the_sorted_list, 0, 2);
-    tcase_add_test(t, a_parameter_beyond_its_limit_is_refused);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down);

@@ -34,7 +34,7 @@ static void teardown(void)
     hs_topo_destroy(topo);
 }
 
-START_TEST(a_view_is_fresh_for_five_seconds)
+TEST(a_view_is_fresh_for_five_seconds)
 {
     health.facts.silent_ms = 5000;
     ck_assert(answers(http_is_healthy));
@@ -45,9 +45,8 @@ START_TEST(a_view_is_fresh_for_five_seconds)
     ck_assert(!answers(http_is_ready));
     ck_assert_ptr_nonnull(strstr(why, "owner"));
 }
-END_TEST
 
-START_TEST(a_disk_that_hangs_is_unhealthy_and_one_that_refuses_is_not)
+TEST(a_disk_that_hangs_is_unhealthy_and_one_that_refuses_is_not)
 {
     health.facts.save_waits_ms = 30000;
     ck_assert(answers(http_is_healthy));
@@ -59,9 +58,8 @@ START_TEST(a_disk_that_hangs_is_unhealthy_and_one_that_refuses_is_not)
     ck_assert(answers(http_is_healthy));
     ck_assert_str_eq(why, "ok, but the last save failed: write: No space left on device");
 }
-END_TEST
 
-START_TEST(a_cluster_that_serves_is_ready)
+TEST(a_cluster_that_serves_is_ready)
 {
     ck_assert(answers(http_is_ready));
     ck_assert_str_eq(why, "ok, 3 nodes known");
@@ -69,9 +67,8 @@ START_TEST(a_cluster_that_serves_is_ready)
     ck_assert(answers(http_is_ready));
     ck_assert_str_eq(why, "ok, but degraded: 5461 slots have no working master");
 }
-END_TEST
 
-START_TEST(a_handshake_is_no_known_node)
+TEST(a_handshake_is_no_known_node)
 {
     topo->nodes[0].slots_n += topo->nodes[2].slots_n;
     topo->nodes[2].slots_n = 0;
@@ -79,9 +76,8 @@ START_TEST(a_handshake_is_no_known_node)
     ck_assert(answers(http_is_ready));
     ck_assert_str_eq(why, "ok, 2 nodes known");
 }
-END_TEST
 
-START_TEST(one_that_does_not_says_what_is_missing)
+TEST(one_that_does_not_says_what_is_missing)
 {
     topo->ok = false;
     topo->nodes[1].flags = topo->nodes[2].flags = HS_NODE_PFAIL;
@@ -89,9 +85,8 @@ START_TEST(one_that_does_not_says_what_is_missing)
     ck_assert_str_eq(
         why, "cluster state is fail: only 1 of 3 masters can be reached, which is not a majority");
 }
-END_TEST
 
-START_TEST(a_monitor_with_a_stale_view_is_healthy_but_not_ready)
+TEST(a_monitor_with_a_stale_view_is_healthy_but_not_ready)
 {
     topo->is_monitored = true;
     health.monitor.state = HS_MONITOR_LOST;
@@ -100,19 +95,5 @@ START_TEST(a_monitor_with_a_stale_view_is_healthy_but_not_ready)
     ck_assert(!answers(http_is_ready));
     ck_assert_ptr_nonnull(strstr(why, "no current view of the monitored cluster (lost)"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("metrics_health");
-    TCase *t = tcase_create("health");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_view_is_fresh_for_five_seconds);
-    tcase_add_test(t, a_disk_that_hangs_is_unhealthy_and_one_that_refuses_is_not);
-    tcase_add_test(t, a_cluster_that_serves_is_ready);
-    tcase_add_test(t, a_handshake_is_no_known_node);
-    tcase_add_test(t, one_that_does_not_says_what_is_missing);
-    tcase_add_test(t, a_monitor_with_a_stale_view_is_healthy_but_not_ready);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

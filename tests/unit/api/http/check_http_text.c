@@ -36,16 +36,15 @@ static const struct {
     {"\xf4\x90\x80\x80", "\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd"}, /* beyond */
 };
 
-START_TEST(a_label_is_escaped_and_always_utf8)
+TEST(a_label_is_escaped_and_always_utf8, .loops = ROWS(labels))
 {
     struct hs_buffer t = hs_buffer_fixed(buf, sizeof(buf));
     metrics_put_escaped(&t, labels[_i].raw);
     ck_assert_str_eq(buf, labels[_i].escaped);
     ck_assert(!t.failed);
 }
-END_TEST
 
-START_TEST(a_histogram_is_cumulative_and_its_last_bucket_is_its_count)
+TEST(a_histogram_is_cumulative_and_its_last_bucket_is_its_count)
 {
     struct metrics_row row = {.name = "x", .bucket_first = 1, .bucket_last = 2, .scale = 0.5};
     struct hs_histogram h = {0};
@@ -57,7 +56,6 @@ START_TEST(a_histogram_is_cumulative_and_its_last_bucket_is_its_count)
     ck_assert_str_eq(buf, "x_bucket{le=\"1\"} 3\nx_bucket{le=\"2\"} 4\nx_bucket{le=\"+Inf\"} 6\n"
                           "x_sum 500007\nx_count 6\n");
 }
-END_TEST
 
 static bool ends_with(const char *s, const char *end)
 {
@@ -65,7 +63,7 @@ static bool ends_with(const char *s, const char *end)
     return n >= k && strcmp(s + n - k, end) == 0;
 }
 
-START_TEST(every_row_follows_the_conventions_of_its_type)
+TEST(every_row_follows_the_conventions_of_its_type)
 {
     hs_metrics_add(hs_failover_plugin.metrics);
     hs_metrics_add(hs_discovery_plugin.metrics);
@@ -86,17 +84,4 @@ START_TEST(every_row_follows_the_conventions_of_its_type)
             ck_assert_msg(!same || !metrics_row_is_first(i), "%s in two places", row->name);
         }
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("metrics_text");
-    TCase *t = tcase_create("text");
-    tcase_add_loop_test(t, a_label_is_escaped_and_always_utf8, 0,
-                        (int)(sizeof(labels) / sizeof(labels[0])));
-    tcase_add_test(t, a_histogram_is_cumulative_and_its_last_bucket_is_its_count);
-    tcase_add_test(t, every_row_follows_the_conventions_of_its_type);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -45,23 +45,21 @@ static void play(struct damping *d, struct thresholds t, const char *probes, con
     }
 }
 
-START_TEST(results_are_damped)
+TEST(results_are_damped, .loops = ROWS(cases))
 {
     play(&(struct damping){.announced = HS_CHECK_PENDING}, cases[_i].thresholds, cases[_i].probes,
          cases[_i].announced);
 }
-END_TEST
 
-START_TEST(the_first_probe_overrules_any_initial_status)
+TEST(the_first_probe_overrules_any_initial_status)
 {
     const struct thresholds three = {.fall = 3, .rise = 3};
     play(&(struct damping){.announced = HS_CHECK_PASSED}, three, "nt++", "+ttt");
     play(&(struct damping){.announced = HS_CHECK_WARNED}, none, "t", "t");
     play(&(struct damping){.announced = HS_CHECK_REFUSED}, three, "+rr", "+++");
 }
-END_TEST
 
-START_TEST(a_check_counts_while_its_probes_contradict_its_state)
+TEST(a_check_counts_while_its_probes_contradict_its_state)
 {
     const char *probes = "+r+rr++", *announced = "++++rr+", *counts = "-c-c-c-";
     struct damping d = {.announced = HS_CHECK_PENDING};
@@ -71,9 +69,8 @@ START_TEST(a_check_counts_while_its_probes_contradict_its_state)
         ck_assert_int_eq(damping_is_counting(&d), counts[i] == 'c');
     }
 }
-END_TEST
 
-START_TEST(the_penalty_is_bounded_and_ends_after_a_stable_period)
+TEST(the_penalty_is_bounded_and_ends_after_a_stable_period)
 {
     struct damping d = {.announced = HS_CHECK_PASSED};
     int needed = 0;
@@ -91,9 +88,8 @@ START_TEST(the_penalty_is_bounded_and_ends_after_a_stable_period)
     play(&too_early, none, "r+", "rd");
     play(&d, none, "+r+", "+r+");
 }
-END_TEST
 
-START_TEST(a_warning_hides_no_failure_and_interrupts_no_stable_period)
+TEST(a_warning_hides_no_failure_and_interrupts_no_stable_period)
 {
     struct damping d = {.announced = HS_CHECK_PENDING};
     play(&d, none, "4tt+r+r++", "44t+r+rd+");
@@ -101,9 +97,8 @@ START_TEST(a_warning_hides_no_failure_and_interrupts_no_stable_period)
         play(&d, none, "4+", "4+");
     play(&d, none, "r+", "r+");
 }
-END_TEST
 
-START_TEST(an_instance_is_damped_only_if_no_check_is_worse)
+TEST(an_instance_is_damped_only_if_no_check_is_worse)
 {
     const struct hs_definition d = {.checks_n = 2};
     const uint16_t by_severity[] = {HS_CHECK_PASSED, HS_CHECK_FLAPS, HS_CHECK_WARNED,
@@ -113,19 +108,4 @@ START_TEST(an_instance_is_damped_only_if_no_check_is_worse)
             ck_assert_uint_eq(
                 hs_definition_result(&d, (uint16_t[]){by_severity[a], by_severity[b]}),
                 by_severity[a > b ? a : b]);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("damping");
-    TCase *t = tcase_create("all");
-    tcase_add_loop_test(t, results_are_damped, 0, sizeof(cases) / sizeof(cases[0]));
-    tcase_add_test(t, the_first_probe_overrules_any_initial_status);
-    tcase_add_test(t, a_check_counts_while_its_probes_contradict_its_state);
-    tcase_add_test(t, the_penalty_is_bounded_and_ends_after_a_stable_period);
-    tcase_add_test(t, a_warning_hides_no_failure_and_interrupts_no_stable_period);
-    tcase_add_test(t, an_instance_is_damped_only_if_no_check_is_worse);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -19,7 +19,8 @@ enum {
     RESULTS = sizeof(results) / sizeof(results[0])
 };
 
-START_TEST(only_a_proof_keeps_a_check_up_after_the_limit_whatever_its_threshold)
+TEST(only_a_proof_keeps_a_check_up_after_the_limit_whatever_its_threshold,
+     .loops = STATES * RESULTS)
 {
     uint16_t result = results[_i % RESULTS];
     for (enum addresses a = ADDRESSES_CURRENT; a <= ADDRESSES_DOUBTED; a++) {
@@ -35,9 +36,8 @@ START_TEST(only_a_proof_keeps_a_check_up_after_the_limit_whatever_its_threshold)
         ck_assert_int_eq(hs_services_is_critical(weighed), result != HS_CHECK_NO_RESOURCES);
     }
 }
-END_TEST
 
-START_TEST(a_short_fault_withdraws_no_instance_and_revives_none)
+TEST(a_short_fault_withdraws_no_instance_and_revives_none, .loops = STATES)
 {
     const uint16_t faults[] = {HS_CHECK_PASSED, HS_CHECK_NO_RESOURCES, CHECK_UNSENT};
     for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
@@ -47,25 +47,11 @@ START_TEST(a_short_fault_withdraws_no_instance_and_revives_none)
         ck_assert_int_eq(damping_keeps(&d), damping_keeps(&states[_i]));
     }
 }
-END_TEST
 
-START_TEST(early_probes_are_few_and_find_a_late_service_soon)
+TEST(early_probes_are_few_and_find_a_late_service_soon)
 {
     int probes_n = 0;
     for (int64_t at = 0; at < 60000; at += evidence_retry_ms(at), probes_n++)
         ck_assert_int_le(evidence_retry_ms(at), hs_max(at / 2, 250));
     ck_assert_int_le(probes_n, 15);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("evidence");
-    TCase *t = tcase_create("all");
-    tcase_add_loop_test(t, only_a_proof_keeps_a_check_up_after_the_limit_whatever_its_threshold, 0,
-                        STATES * RESULTS);
-    tcase_add_loop_test(t, a_short_fault_withdraws_no_instance_and_revives_none, 0, STATES);
-    tcase_add_test(t, early_probes_are_few_and_find_a_late_service_soon);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

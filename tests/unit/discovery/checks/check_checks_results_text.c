@@ -32,16 +32,15 @@ static const struct {
     {{7, 51000, 99000000}, true}, {{7, 52000, 0}, true},        {{0, 51000, 9002001}, false},
 };
 
-START_TEST(a_result_is_valid_in_one_boot_and_for_a_bounded_age)
+TEST(a_result_is_valid_in_one_boot_and_for_a_bounded_age, .loops = ROWS(starts))
 {
     char text[RESULTS_TEXT_SIZE];
     save(text, probed);
     struct check c = restore(text, starts[_i].now, fresh);
     ck_assert_uint_eq(c.damping.announced, starts[_i].is_taken ? HS_CHECK_FLAPS : HS_CHECK_PENDING);
 }
-END_TEST
 
-START_TEST(after_a_crash_an_old_result_lasts_only_until_the_first_probe)
+TEST(after_a_crash_an_old_result_lasts_only_until_the_first_probe)
 {
     char text[RESULTS_TEXT_SIZE];
     struct check passing = fresh;
@@ -58,9 +57,8 @@ START_TEST(after_a_crash_an_old_result_lasts_only_until_the_first_probe)
     now.uptime_ms++;
     ck_assert_uint_eq(restore(text, now, fresh).damping.announced, HS_CHECK_PENDING);
 }
-END_TEST
 
-START_TEST(a_check_keeps_its_damping_and_the_probed_address)
+TEST(a_check_keeps_its_damping_and_the_probed_address)
 {
     char text[RESULTS_TEXT_SIZE];
     save(text, probed);
@@ -69,9 +67,8 @@ START_TEST(a_check_keeps_its_damping_and_the_probed_address)
               c.damping.flaps == flapping.flaps && c.damping.is_damped);
     ck_assert_str_eq(c.own_ip, "fd00::1");
 }
-END_TEST
 
-START_TEST(another_target_and_a_ttl_check_take_nothing)
+TEST(another_target_and_a_ttl_check_take_nothing)
 {
     char text[RESULTS_TEXT_SIZE];
     struct check other = fresh, ttl = fresh;
@@ -82,28 +79,12 @@ START_TEST(another_target_and_a_ttl_check_take_nothing)
     ck_assert_uint_eq(restore(text, saved_at, ttl).damping.announced, HS_CHECK_PENDING);
     ck_assert_uint_eq(save(text, fresh), 0);
 }
-END_TEST
 
-START_TEST(a_file_that_is_cut_off_restores_nothing)
+TEST(a_file_that_is_cut_off_restores_nothing)
 {
     char text[RESULTS_TEXT_SIZE];
     for (size_t n = save(text, probed); n-- > 0;) {
         text[n] = '\0';
         ck_assert_uint_eq(restore(text, saved_at, fresh).damping.announced, HS_CHECK_PENDING);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("checks_results_text");
-    TCase *t = tcase_create("all");
-    tcase_add_loop_test(t, a_result_is_valid_in_one_boot_and_for_a_bounded_age, 0,
-                        sizeof(starts) / sizeof(starts[0]));
-    tcase_add_test(t, a_check_keeps_its_damping_and_the_probed_address);
-    tcase_add_test(t, another_target_and_a_ttl_check_take_nothing);
-    tcase_add_test(t, a_file_that_is_cut_off_restores_nothing);
-    tcase_add_test(t, after_a_crash_an_old_result_lasts_only_until_the_first_probe);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

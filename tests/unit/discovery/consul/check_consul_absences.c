@@ -7,7 +7,7 @@
 
 static struct absences all;
 
-START_TEST(an_absence_ends_with_its_own_registration_or_after_a_time)
+TEST(an_absence_ends_with_its_own_registration_or_after_a_time)
 {
     ck_assert_str_eq(absences_latest(&all, (hs_mono){0}), "");
     absences_note(&all, "instance", "a", "full", (hs_mono){1});
@@ -18,9 +18,8 @@ START_TEST(an_absence_ends_with_its_own_registration_or_after_a_time)
     ck_assert_str_eq(absences_latest(&all, (hs_mono){ABSENCE_MS}), "the instance 'a': full");
     ck_assert_str_eq(absences_latest(&all, (hs_mono){ABSENCE_MS + 1}), "");
 }
-END_TEST
 
-START_TEST(a_full_table_forgets_its_oldest_absence_and_a_repeat_takes_no_room)
+TEST(a_full_table_forgets_its_oldest_absence_and_a_repeat_takes_no_room)
 {
     for (int i = 0; i <= ABSENCES_MAX; i++)
         for (int repeat = 0; repeat < 2; repeat++)
@@ -30,15 +29,4 @@ START_TEST(a_full_table_forgets_its_oldest_absence_and_a_repeat_takes_no_room)
         absences_note(&all, "check", (char[]){(char)('a' + i), '\0'}, NULL, (hs_mono){0});
     }
     ck_assert_str_eq(absences_latest(&all, (hs_mono){0}), "");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("absences");
-    TCase *t = tcase_create("all");
-    tcase_add_test(t, an_absence_ends_with_its_own_registration_or_after_a_time);
-    tcase_add_test(t, a_full_table_forgets_its_oldest_absence_and_a_repeat_takes_no_room);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -181,7 +181,7 @@ static bool follows_instances(const struct query *q)
            (q->endpoint == HEALTH_STATE && check_status_of(q) < CHECK_WARNING);
 }
 
-START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
+TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it, .loops = 2 * QUERIES)
 {
     struct query q = query_at(_i % QUERIES, (char[KEY_SIZE]){0});
     struct tag_memo memo = {0};
@@ -216,10 +216,9 @@ START_TEST(a_reply_equals_one_from_scratch_and_its_hash_changes_with_it)
     tag_memo_free(&memo);
     hs_topo_destroy(view.topo);
 }
-END_TEST
 
 /* Both catalogs are new, so only the releases differ. */
-START_TEST(an_upgrade_wakes_only_the_queries_that_show_a_release)
+TEST(an_upgrade_wakes_only_the_queries_that_show_a_release, .loops = QUERIES)
 {
     struct query q = query_at(_i, (char[KEY_SIZE]){0});
     struct edition editions[2];
@@ -245,9 +244,8 @@ START_TEST(an_upgrade_wakes_only_the_queries_that_show_a_release)
     ck_assert_int_eq(editions[0].hash != editions[1].hash, shows_release);
     hs_topo_destroy(view.topo);
 }
-END_TEST
 
-START_TEST(a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait)
+TEST(a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait)
 {
     enum { CREDIT_MS = 100, WORK_MS = 10, START_MS = 5000, END_MS = 65000 };
     int64_t resume_us = 0, worked_ms = 0;
@@ -258,17 +256,5 @@ START_TEST(a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait)
     }
     ck_assert_int_eq(worked_ms, (END_MS - START_MS) / 4 + CREDIT_MS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("consul_bodies");
-    TCase *t = tcase_create("bodies");
-    tcase_set_timeout(t, 60);
-    tcase_add_loop_test(t, a_reply_equals_one_from_scratch_and_its_hash_changes_with_it, 0,
-                        2 * QUERIES);
-    tcase_add_loop_test(t, an_upgrade_wakes_only_the_queries_that_show_a_release, 0, QUERIES);
-    tcase_add_test(t, a_lasting_load_gets_a_quarter_of_the_time_and_a_burst_does_not_wait);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 60);

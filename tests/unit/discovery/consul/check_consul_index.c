@@ -6,7 +6,7 @@
 static const hs_wall NOW = {INT64_C(1800000000000)};
 static const int64_t DAY_MS = 86400000;
 
-START_TEST(the_index_has_at_most_14_digits_at_any_time_and_falls_once_in_552_days)
+TEST(the_index_has_at_most_14_digits_at_any_time_and_falls_once_in_552_days)
 {
     uint64_t before = 0;
     int64_t fell_on = 0;
@@ -20,9 +20,8 @@ START_TEST(the_index_has_at_most_14_digits_at_any_time_and_falls_once_in_552_day
         before = index;
     }
 }
-END_TEST
 
-START_TEST(each_change_raises_the_index_even_if_the_clock_stands_or_goes_back)
+TEST(each_change_raises_the_index_even_if_the_clock_stands_or_goes_back)
 {
     struct last_index last = {0};
     uint64_t before = index_next(&last, 1000, NOW);
@@ -35,26 +34,23 @@ START_TEST(each_change_raises_the_index_even_if_the_clock_stands_or_goes_back)
         before = index;
     }
 }
-END_TEST
 
-START_TEST(a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting)
+TEST(a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting)
 {
     uint64_t before = index_next(&(struct last_index){0}, 7, NOW);
     uint64_t after = index_next(&(struct last_index){0}, 7, (hs_wall){NOW.ms + 1000});
     ck_assert_uint_gt(after, before);
     ck_assert(index_is_current(before, after) && index_is_current(after, before));
 }
-END_TEST
 
-START_TEST(the_next_index_waits)
+TEST(the_next_index_waits)
 {
     const uint64_t hash = (1 << INDEX_HASH_BITS) - 1;
     uint64_t index = index_next(&(struct last_index){0}, hash, NOW);
     ck_assert(index_is_current(index + 1, index) && !index_is_current(index + 2, index));
 }
-END_TEST
 
-START_TEST(a_reply_has_the_current_hash_and_no_lower_index_than_its_request)
+TEST(a_reply_has_the_current_hash_and_no_lower_index_than_its_request)
 {
     const uint64_t step = 1 << INDEX_HASH_BITS, current = 1000 * step + 500;
     const uint64_t stamps[] = {0, 999, 1000, 1001, 5000, INDEX_LIMIT / step + 5};
@@ -70,7 +66,6 @@ START_TEST(a_reply_has_the_current_hash_and_no_lower_index_than_its_request)
     ck_assert_uint_eq(index_for_client(INDEX_LIMIT - 1, current), current);
     ck_assert_uint_eq(index_for_client(UINT64_MAX, current), current);
 }
-END_TEST
 
 static const char *const paths[][2] = {
     {"//v1/catalog/services", "/v1/catalog/services"},
@@ -82,13 +77,12 @@ static const char *const paths[][2] = {
     {"/..", ""},
 };
 
-START_TEST(a_path_is_cleaned_but_not_an_id)
+TEST(a_path_is_cleaned_but_not_an_id, .loops = ROWS(paths))
 {
     ck_assert_str_eq(query_clean_path(paths[_i][0], (char[URL_BYTES_MAX + 1]){0}), paths[_i][1]);
 }
-END_TEST
 
-START_TEST(each_distinct_refusal_is_logged_once_per_period_up_to_the_limit)
+TEST(each_distinct_refusal_is_logged_once_per_period_up_to_the_limit)
 {
     struct refusals all = {0};
     for (uint64_t hash = 0; hash <= REFUSALS_LOGGED_MAX; hash++) {
@@ -97,21 +91,4 @@ START_TEST(each_distinct_refusal_is_logged_once_per_period_up_to_the_limit)
     }
     ck_assert(refusals_are_due(&all, 0, (hs_mono){REFUSALS_PERIOD_MS}));
     ck_assert_uint_eq(all.n, 2 * REFUSALS_LOGGED_MAX + 3);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("consul_index");
-    TCase *t = tcase_create("index");
-    tcase_add_test(t, the_index_has_at_most_14_digits_at_any_time_and_falls_once_in_552_days);
-    tcase_add_test(t, each_change_raises_the_index_even_if_the_clock_stands_or_goes_back);
-    tcase_add_test(
-        t, a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting);
-    tcase_add_test(t, the_next_index_waits);
-    tcase_add_test(t, a_reply_has_the_current_hash_and_no_lower_index_than_its_request);
-    tcase_add_loop_test(t, a_path_is_cleaned_but_not_an_id, 0, sizeof(paths) / sizeof(paths[0]));
-    tcase_add_test(t, each_distinct_refusal_is_logged_once_per_period_up_to_the_limit);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -94,7 +94,7 @@ static const struct {
     {false, "a = 'unfinished\\", "a "},
 };
 
-START_TEST(whatever_is_not_loaded_is_named)
+TEST(whatever_is_not_loaded_is_named, .loops = ROWS(leftovers))
 {
     static struct hs_field_buffer fields;
     char text[512];
@@ -109,9 +109,8 @@ START_TEST(whatever_is_not_loaded_is_named)
         foreign_file_scan(&file, text, n);
     ck_assert_str_eq(findings.n > 0 ? findings.p : "", leftovers[_i].findings);
 }
-END_TEST
 
-START_TEST(a_definition_gives_its_fields_or_names_its_fault)
+TEST(a_definition_gives_its_fields_or_names_its_fault, .loops = ROWS(cases))
 {
     static struct hs_field_buffer fields;
     char json[512];
@@ -125,17 +124,4 @@ START_TEST(a_definition_gives_its_fields_or_names_its_fault)
     fields.p[fields.n] = '\0';
     ck_assert_msg(strstr(ok ? fields.p : r.why, cases[_i].outcome) != NULL, "%s: %s %s", json,
                   fields.p, r.why);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("consul_json");
-    TCase *t = tcase_create("json");
-    tcase_add_loop_test(t, whatever_is_not_loaded_is_named, 0,
-                        sizeof(leftovers) / sizeof(leftovers[0]));
-    tcase_add_loop_test(t, a_definition_gives_its_fields_or_names_its_fault, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -111,7 +111,7 @@ static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size
     return ldns_buffer_begin(d->reply);
 }
 
-START_TEST(only_an_unusual_query_allocates)
+TEST(only_an_unusual_query_allocates)
 {
     static const char *const names[] = {"web.service.hearsay", "stable.web.service.hearsay",
                                         "000000000007.node.hearsay", "none.hearsay", "example"};
@@ -130,9 +130,8 @@ START_TEST(only_an_unusual_query_allocates)
     ck_assert_uint_gt(total, 0);
     ck_assert_uint_eq(LDNS_ANCOUNT(reply), 1);
 }
-END_TEST
 
-START_TEST(every_tag_finds_its_instance_and_no_other)
+TEST(every_tag_finds_its_instance_and_no_other)
 {
     char name[64];
 
@@ -149,9 +148,8 @@ START_TEST(every_tag_finds_its_instance_and_no_other)
     reply = ask("canary.web.service.hearsay", LDNS_RR_TYPE_A, 0, 0);
     ck_assert_uint_eq(LDNS_RCODE_WIRE(reply), LDNS_RCODE_NXDOMAIN);
 }
-END_TEST
 
-START_TEST(a_rare_tag_rules_out_most_instances_unread)
+TEST(a_rare_tag_rules_out_most_instances_unread)
 {
     const struct hs_instances *all = &hs_catalog_find(view.topo, "web")->instances;
     char tag[32];
@@ -164,7 +162,6 @@ START_TEST(a_rare_tag_rules_out_most_instances_unread)
         ck_assert_uint_lt(read_n, MEMBERS / 20);
     }
 }
-END_TEST
 
 static void *serve(void *arg)
 {
@@ -191,7 +188,7 @@ static void listen_at(const char *ip)
 }
 
 /* The queries wait in the sockets before the threads start, so they arrive in full batches. */
-START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
+TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
 {
     pthread_t threads[HS_DNS_THREADS_MAX];
     uint8_t message[QUERY_MAX];
@@ -222,9 +219,8 @@ START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
         close(fds[k]);
     ck_assert_uint_eq(hs_dns_value(d, HS_DNS_DROPPED), QUERIES);
 }
-END_TEST
 
-START_TEST(only_a_client_that_stays_on_udp_gets_trimmed_addresses_without_the_tc_bit)
+TEST(only_a_client_that_stays_on_udp_gets_trimmed_addresses_without_the_tc_bit, .loops = 5)
 {
     static const uint16_t sizes[] = {0, 512, 1232, 4096, 8192};
     uint16_t size = sizes[_i];
@@ -233,7 +229,6 @@ START_TEST(only_a_client_that_stays_on_udp_gets_trimmed_addresses_without_the_tc
     ck_assert_int_eq(LDNS_TC_WIRE(reply) == 0, size == 512 || size == 8192);
     ck_assert_uint_ne(LDNS_TC_WIRE(ask("web.service.hearsay", LDNS_RR_TYPE_SRV, size, 0)), 0);
 }
-END_TEST
 
 static const struct {
     const char *ip;
@@ -244,27 +239,11 @@ static const struct {
              {"172.32.0.1", false}, {"100.128.0.1", false}, {"192.0.2.1", false},
              {"2001:db8::1", false}};
 
-START_TEST(only_a_private_address_gets_a_large_datagram)
+TEST(only_a_private_address_gets_a_large_datagram, .loops = ROWS(peers))
 {
     union peer peer;
     ck_assert_uint_gt(hs_socket_address(peers[_i].ip, 1, &peer.v6), 0);
     ck_assert_uint_eq(udp_reply_max(&peer), peers[_i].is_private ? 8192 : 1232);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("dns query");
-    TCase *tc = tcase_create("query");
-    tcase_add_checked_fixture(tc, start, stop);
-    tcase_add_test(tc, only_an_unusual_query_allocates);
-    tcase_add_test(tc, every_tag_finds_its_instance_and_no_other);
-    tcase_add_test(tc, a_rare_tag_rules_out_most_instances_unread);
-    tcase_add_test(tc, replies_of_a_batch_skip_junk_and_reach_their_own_clients);
-    tcase_add_loop_test(
-        tc, only_a_client_that_stays_on_udp_gets_trimmed_addresses_without_the_tc_bit, 0, 5);
-    tcase_add_loop_test(tc, only_a_private_address_gets_a_large_datagram, 0,
-                        sizeof(peers) / sizeof(peers[0]));
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = start, .teardown = stop);

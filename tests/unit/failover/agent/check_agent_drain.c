@@ -18,7 +18,7 @@ static const struct {
     {2, {.of = {9, 9}, .is_found = {true, true}}, false, false},
 };
 
-START_TEST(the_wait_ends_when_a_replica_has_everything_and_no_other_is_catching_up)
+TEST(the_wait_ends_when_a_replica_has_everything_and_no_other_is_catching_up, .loops = ROWS(cases))
 {
     struct drain d = {0};
     const struct backlog *b = &cases[_i].backlog;
@@ -27,24 +27,11 @@ START_TEST(the_wait_ends_when_a_replica_has_everything_and_no_other_is_catching_
     ck_assert(drain_is_done(&d, b, n, 999 + DRAIN_STUCK_MS) == cases[_i].is_done_at_once);
     ck_assert(drain_is_done(&d, b, n, 1000 + DRAIN_STUCK_MS) == cases[_i].is_done_when_stuck);
 }
-END_TEST
 
-START_TEST(a_slow_replica_is_waited_for_while_it_makes_progress)
+TEST(a_slow_replica_is_waited_for_while_it_makes_progress)
 {
     struct drain d = {0};
     struct backlog b = {.of = {0, 9}, .is_found = {true, true}};
     for (int64_t now = 1000; b.of[1] > 0; now += DRAIN_STUCK_MS, b.of[1]--)
         ck_assert(!drain_is_done(&d, &b, 2, now));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("agent_drain");
-    TCase *tc = tcase_create("drain");
-    tcase_add_loop_test(tc, the_wait_ends_when_a_replica_has_everything_and_no_other_is_catching_up,
-                        0, (int)(sizeof(cases) / sizeof(cases[0])));
-    tcase_add_test(tc, a_slow_replica_is_waited_for_while_it_makes_progress);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

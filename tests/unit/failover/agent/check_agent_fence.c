@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 enum { PORT = 6379, TLS_PORT = 6380, OTHER_PORT = 7000, LEASE_MS = 400, LONG_MS = 60000 };
-enum { SKIPPED = 77, TAG = 0xf345678 };
+enum { TAG = 0xf345678 };
 
 static const struct ports ports = {{PORT, TLS_PORT}, 2};
 static struct fence *fence;
@@ -116,7 +116,7 @@ static void enforce(uint32_t ms)
     ck_assert(fence_extend(fence, 0, ms, TAG, &ports));
 }
 
-START_TEST(an_enforced_fence_closes_all_ports_of_the_server_and_no_other)
+TEST(an_enforced_fence_closes_all_ports_of_the_server_and_no_other)
 {
     ck_assert(is_open());
     enforce(LONG_MS);
@@ -126,10 +126,9 @@ START_TEST(an_enforced_fence_closes_all_ports_of_the_server_and_no_other)
     ck_assert(is_open() && passes("::1", TLS_PORT));
     ck_assert(fence_lift(fence, 0, TAG, &ports));
 }
-END_TEST
 
 /* The delay of the grant, in tenths of the lease. */
-START_TEST(a_port_closes_one_lease_after_the_ticket_however_late_the_grant_is)
+TEST(a_port_closes_one_lease_after_the_ticket_however_late_the_grant_is, .loops = 10)
 {
     enforce(LONG_MS);
     int64_t before = now_ms();
@@ -143,18 +142,16 @@ START_TEST(a_port_closes_one_lease_after_the_ticket_however_late_the_grant_is)
     sleep_until(after + LEASE_MS + 10); /* the kernel's clock ticks at least every 10 ms */
     ck_assert(!is_open());
 }
-END_TEST
 
-START_TEST(a_ticket_of_another_server_or_number_opens_nothing)
+TEST(a_ticket_of_another_server_or_number_opens_nothing)
 {
     enforce(LONG_MS);
     ck_assert(fence_ticket(fence, 1, 1) && fence_ticket(fence, 0, 2));
     ck_assert(fence_open(fence, 0, 1, &ports));
     ck_assert(!is_open());
 }
-END_TEST
 
-START_TEST(a_closed_port_delivers_neither_a_request_nor_a_late_reply)
+TEST(a_closed_port_delivers_neither_a_request_nor_a_late_reply)
 {
     char byte;
     int asker = dial("127.0.0.1", 0, PORT), asked = accept(listeners[PORT], NULL, NULL);
@@ -168,7 +165,6 @@ START_TEST(a_closed_port_delivers_neither_a_request_nor_a_late_reply)
     ck_assert(recv(is_told ? waiter : answerer, &byte, 1, 0) < 0 && errno == ECONNRESET);
     ck_assert(recv(waiter, &byte, 1, MSG_DONTWAIT) <= 0);
 }
-END_TEST
 
 static bool spare_none(const struct connection *c, void *ctx)
 {
@@ -177,7 +173,7 @@ static bool spare_none(const struct connection *c, void *ctx)
 
 enum { RENEWED, DEMOTED, ABANDONED, ENDINGS };
 
-START_TEST(a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client)
+TEST(a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client, .loops = ENDINGS)
 {
     char byte;
     int waiter = dial("127.0.0.1", 0, PORT), answerer = accept(listeners[PORT], NULL, NULL);
@@ -200,9 +196,8 @@ START_TEST(a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client)
     ck_assert(fence_lift(fence, 0, TAG, &ports));
     ck_assert(send(idle, "i", 1, 0) == 1 && recv(idler, &byte, 1, 0) == 1);
 }
-END_TEST
 
-START_TEST(only_the_servers_own_addresses_are_closed)
+TEST(only_the_servers_own_addresses_are_closed, .loops = 2)
 {
     static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
     v[0].binds = (struct binds){.is_narrow = {true, _i == 1},
@@ -214,9 +209,8 @@ START_TEST(only_the_servers_own_addresses_are_closed)
     ck_assert(!is_open() && !passes("127.0.0.2", PORT));
     ck_assert(passes("::1", PORT) == (_i == 1));
 }
-END_TEST
 
-START_TEST(the_agent_passes_and_a_client_with_its_source_port_does_not)
+TEST(the_agent_passes_and_a_client_with_its_source_port_does_not, .loops = 2)
 {
     const char *ip = _i == 0 ? "127.0.0.1" : "::1";
     struct sockaddr_in6 to = at(ip, PORT);
@@ -230,9 +224,8 @@ START_TEST(the_agent_passes_and_a_client_with_its_source_port_does_not)
     ck_assert(send(agent, "q", 1, 0) == 1 && recv(server, &byte, 1, 0) == 1);
     ck_assert(send(server, "a", 1, 0) == 1 && recv(agent, &byte, 1, 0) == 1);
 }
-END_TEST
 
-START_TEST(an_exempt_connection_passes_and_its_neighbours_do_not)
+TEST(an_exempt_connection_passes_and_its_neighbours_do_not, .loops = 2)
 {
     static struct exemption v[HS_AGENT_FOR_MAX];
     const char *ip = _i == 0 ? "127.0.0.6" : "::1";
@@ -252,9 +245,8 @@ START_TEST(an_exempt_connection_passes_and_its_neighbours_do_not)
     close(replica);
     ck_assert_int_eq(dial(ip, OTHER_PORT + 1, PORT), -1);
 }
-END_TEST
 
-START_TEST(the_largest_set_of_exemptions_fits)
+TEST(the_largest_set_of_exemptions_fits)
 {
     static struct exemption v[HS_AGENT_FOR_MAX];
     for (int i = 0; i < HS_AGENT_FOR_MAX; i++) {
@@ -273,9 +265,8 @@ START_TEST(the_largest_set_of_exemptions_fits)
     fence_destroy(create(OTHER_PORT));
     ck_assert(fence_verify(fence));
 }
-END_TEST
 
-START_TEST(the_fence_outlives_its_agent_and_then_opens_by_itself)
+TEST(the_fence_outlives_its_agent_and_then_opens_by_itself)
 {
     enforce(LEASE_MS);
     int64_t after = now_ms() + 1;
@@ -285,9 +276,8 @@ START_TEST(the_fence_outlives_its_agent_and_then_opens_by_itself)
     sleep_until(after + LEASE_MS + 10);
     ck_assert(is_open());
 }
-END_TEST
 
-START_TEST(the_next_agent_takes_a_closed_fence_over)
+TEST(the_next_agent_takes_a_closed_fence_over)
 {
     enforce(LONG_MS);
     ck_assert(fence_ticket(fence, 0, 1));
@@ -307,9 +297,8 @@ START_TEST(the_next_agent_takes_a_closed_fence_over)
     ck_assert(!fence_is_left(ports.v, ports.n));
     ck_assert(is_open());
 }
-END_TEST
 
-START_TEST(agents_share_a_namespace_but_not_a_port)
+TEST(agents_share_a_namespace_but_not_a_port)
 {
     ck_assert_ptr_null(create(PORT));
     ck_assert_msg(strstr(why, "another agent already fences port 6379") != NULL, "%s", why);
@@ -319,7 +308,6 @@ START_TEST(agents_share_a_namespace_but_not_a_port)
     ck_assert(!is_open() && fence_verify(fence));
     fence_destroy(other);
 }
-END_TEST
 
 enum { DELETE_TABLE, FLUSH_RULES, ADD_RULE, ADD_EXEMPTION, REPLACE_SET, DAMAGES };
 
@@ -345,7 +333,7 @@ static void damage(int how)
     mnl_socket_close(nl);
 }
 
-START_TEST(damage_is_noticed_and_repaired)
+TEST(damage_is_noticed_and_repaired, .loops = DAMAGES)
 {
     static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
     v[0].binds.is_narrow[1] = true; /* the server has no IPv6 address, so ::1 passes */
@@ -360,7 +348,6 @@ START_TEST(damage_is_noticed_and_repaired)
     enforce(LONG_MS);
     ck_assert(!is_open() && passes("::1", PORT));
 }
-END_TEST
 
 /* As `nft flush ruleset` does. */
 static void flush_ruleset(void)
@@ -376,7 +363,7 @@ static void flush_ruleset(void)
     mnl_socket_close(nl);
 }
 
-START_TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands)
+TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands, .loops = 3)
 {
     static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
     v[0].binds.is_narrow[1] = true; /* the server has no IPv6 address, so ::1 passes */
@@ -398,9 +385,8 @@ START_TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands)
     }
     ck_assert(is_open());
 }
-END_TEST
 
-START_TEST(a_new_listener_and_multipath_are_recognized)
+TEST(a_new_listener_and_multipath_are_recognized)
 {
     enum { MPTCP = 262, FREE_PORT = 7001 };
     struct sockaddr_in6 a = at("::1", FREE_PORT);
@@ -417,9 +403,8 @@ START_TEST(a_new_listener_and_multipath_are_recognized)
         close(fd);
     }
 }
-END_TEST
 
-START_TEST(unacknowledged_bytes_are_counted_by_replica)
+TEST(unacknowledged_bytes_are_counted_by_replica)
 {
     static const char block[65536];
     struct listener found;
@@ -437,7 +422,6 @@ START_TEST(unacknowledged_bytes_are_counted_by_replica)
     ck_assert_int_eq(sockets_backlog(&ports, &replicas, &b), 0);
     ck_assert(b.of[0] > 0 && b.others == 0);
 }
-END_TEST
 
 /* Only the environment is a reason to skip. A kernel that refuses the rules fails the tests. */
 static bool has_nftables(void)
@@ -453,33 +437,10 @@ static bool has_nftables(void)
     return status == 0;
 }
 
-int main(void)
+static void prepare(void)
 {
-    if (!has_nftables()) {
-        puts("skipped: cannot create a network namespace with nftables");
-        return SKIPPED;
-    }
-    Suite *s = suite_create("agent_fence");
-    TCase *tc = tcase_create("fence");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, an_enforced_fence_closes_all_ports_of_the_server_and_no_other);
-    tcase_add_loop_test(tc, a_port_closes_one_lease_after_the_ticket_however_late_the_grant_is, 0,
-                        10);
-    tcase_add_test(tc, a_ticket_of_another_server_or_number_opens_nothing);
-    tcase_add_test(tc, a_closed_port_delivers_neither_a_request_nor_a_late_reply);
-    tcase_add_loop_test(tc, a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client, 0,
-                        ENDINGS);
-    tcase_add_loop_test(tc, only_the_servers_own_addresses_are_closed, 0, 2);
-    tcase_add_loop_test(tc, an_exempt_connection_passes_and_its_neighbours_do_not, 0, 2);
-    tcase_add_loop_test(tc, the_agent_passes_and_a_client_with_its_source_port_does_not, 0, 2);
-    tcase_add_test(tc, the_largest_set_of_exemptions_fits);
-    tcase_add_test(tc, the_fence_outlives_its_agent_and_then_opens_by_itself);
-    tcase_add_test(tc, the_next_agent_takes_a_closed_fence_over);
-    tcase_add_test(tc, agents_share_a_namespace_but_not_a_port);
-    tcase_add_loop_test(tc, damage_is_noticed_and_repaired, 0, DAMAGES);
-    tcase_add_loop_test(tc, a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands, 0, 3);
-    tcase_add_test(tc, unacknowledged_bytes_are_counted_by_replica);
-    tcase_add_test(tc, a_new_listener_and_multipath_are_recognized);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
+    if (!has_nftables())
+        hs_test_skip_file("cannot create a network namespace with nftables");
 }
+
+FIXTURE(.prepare = prepare, .setup = setup, .teardown = teardown);

@@ -78,7 +78,7 @@ static void teardown(void)
     process_close(&process);
 }
 
-START_TEST(a_process_is_identified_by_its_pid_and_its_cpu_time)
+TEST(a_process_is_identified_by_its_pid_and_its_cpu_time)
 {
     static struct suspects s;
     process_suspects(child, &s);
@@ -92,9 +92,8 @@ START_TEST(a_process_is_identified_by_its_pid_and_its_cpu_time)
     ck_assert(process_compare_network(child, &is_shared) && is_shared);
     ck_assert(!process_compare_network(-1, &is_shared));
 }
-END_TEST
 
-START_TEST(a_stall_or_the_end_of_some_threads_is_no_exit)
+TEST(a_stall_or_the_end_of_some_threads_is_no_exit)
 {
     ck_assert(!process_is_exiting(&process));
     kill(child, SIGSTOP);
@@ -107,9 +106,8 @@ START_TEST(a_stall_or_the_end_of_some_threads_is_no_exit)
     for (int i = 0; i < 50; i++, usleep(1000))
         ck_assert(!process_is_exiting(&process));
 }
-END_TEST
 
-START_TEST(an_exit_is_seen_before_and_after_the_process_is_reaped)
+TEST(an_exit_is_seen_before_and_after_the_process_is_reaped)
 {
     bool is_subscribed = process_subscribe(&process); /* from Linux 6.9 */
     struct pollfd fds[] = {{process.threads[0], POLLIN, 0}, {process.threads[1], POLLIN, 0}};
@@ -123,9 +121,8 @@ START_TEST(an_exit_is_seen_before_and_after_the_process_is_reaped)
     child = 0;
     ck_assert(process_is_exiting(&process));
 }
-END_TEST
 
-START_TEST(a_lack_of_descriptors_is_no_exit)
+TEST(a_lack_of_descriptors_is_no_exit)
 {
     struct rlimit before;
     getrlimit(RLIMIT_NOFILE, &before);
@@ -134,17 +131,5 @@ START_TEST(a_lack_of_descriptors_is_no_exit)
     setrlimit(RLIMIT_NOFILE, &before);
     ck_assert(!is_exiting);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("agent_process");
-    TCase *tc = tcase_create("process");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_process_is_identified_by_its_pid_and_its_cpu_time);
-    tcase_add_test(tc, a_stall_or_the_end_of_some_threads_is_no_exit);
-    tcase_add_test(tc, an_exit_is_seen_before_and_after_the_process_is_reaped);
-    tcase_add_test(tc, a_lack_of_descriptors_is_no_exit);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

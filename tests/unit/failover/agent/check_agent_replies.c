@@ -21,7 +21,7 @@ static bool has(const struct addresses *set, const char *ip)
     return addresses_find(set, &a) != HS_NIL;
 }
 
-START_TEST(info_names_the_process_and_every_port)
+TEST(info_names_the_process_and_every_port)
 {
     struct info info;
     replies_info(BULK("# Server\r\nprocess_id:17\r\nrun_id:" A "\r\ntcp_port:6379\r\n"
@@ -38,9 +38,8 @@ START_TEST(info_names_the_process_and_every_port)
     ck_assert(info.has_listeners && info.has_unix_socket && info.has_rdma);
     ck_assert_int_eq(info.role, HS_LEASE_ROLE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(info_lists_the_replicas_that_have_a_numeric_address)
+TEST(info_lists_the_replicas_that_have_a_numeric_address)
 {
     struct info info;
     replies_info(BULK("role:master\r\nslave0:ip=10.0.0.2,port=1\r\nslave1:ip=fd00::2,port=1\r\n"
@@ -52,10 +51,9 @@ START_TEST(info_lists_the_replicas_that_have_a_numeric_address)
     ck_assert(info.replicas_n == 4 && info.replicas_at[0] == 2 && info.replicas_at[1] == 1);
     ck_assert(has(&info.replicas, "10.0.0.2") && has(&info.replicas, "fd00::2"));
 }
-END_TEST
 
 /* A role that is taken for "replica" lifts the fence. */
-START_TEST(only_a_known_word_is_a_role)
+TEST(only_a_known_word_is_a_role)
 {
     struct info info;
     replies_info(BULK("role:slave\r\n"), &info);
@@ -65,9 +63,8 @@ START_TEST(only_a_known_word_is_a_role)
     replies_info(BULK("role:mas"), &info);
     ck_assert_int_eq(info.role, HS_LEASE_ROLE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(cluster_nodes_names_the_server_and_counts_the_nodes)
+TEST(cluster_nodes_names_the_server_and_counts_the_nodes)
 {
     struct shard shard;
     ck_assert(replies_shard(BULK(A " fd00::1:6379@16379,host master - 0 0 1 connected 0-9\n"   //
@@ -83,9 +80,8 @@ START_TEST(cluster_nodes_names_the_server_and_counts_the_nodes)
     ck_assert(!replies_shard(BULK(A " :0@0 master - 0 0 1 connected\n"), &shard));
     ck_assert(!replies_shard(BULK("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa= :0@0 myself"), &shard));
 }
-END_TEST
 
-START_TEST(config_adds_ports_that_are_in_use)
+TEST(config_adds_ports_that_are_in_use)
 {
     struct ports ports = {0};
     bool has_socket = false;
@@ -96,7 +92,6 @@ START_TEST(config_adds_ports_that_are_in_use)
     ck_assert(ports.n == 1 && ports.v[0] == 6380 && has_socket);
     ck_assert(!replies_config(&(struct hs_reply){.type = HS_REPLY_ERROR}, &ports, &has_socket));
 }
-END_TEST
 
 static const struct {
     const char *bind;
@@ -112,7 +107,7 @@ static const struct {
     {"::1 ::2 ::3 ::4 ::5 ::6 ::7 ::8 ::9", {false, false}, BINDS_MAX},
 };
 
-START_TEST(only_numeric_addresses_narrow_the_fence)
+TEST(only_numeric_addresses_narrow_the_fence, .loops = ROWS(binds))
 {
     char text[128];
     struct binds b = {.is_narrow = {true, true}};
@@ -124,9 +119,8 @@ START_TEST(only_numeric_addresses_narrow_the_fence)
     replies_binds(&(struct hs_reply){.type = HS_REPLY_ERROR}, &b);
     ck_assert(!b.is_narrow[0] && !b.is_narrow[1]);
 }
-END_TEST
 
-START_TEST(a_client_list_shows_both_ends_of_each_tcp_connection)
+TEST(a_client_list_shows_both_ends_of_each_tcp_connection)
 {
     struct connections c;
     ck_assert(replies_clients(BULK("id=3 laddr=[fd00::1]:6379 addr=[::1]:4242 fd=8\n"
@@ -138,21 +132,4 @@ START_TEST(a_client_list_shows_both_ends_of_each_tcp_connection)
     ck_assert(c.v[0].port == 6379 && c.v[0].peer_port == 4242 && c.v[1].port == 6380);
     ck_assert(ip_is_loopback(&c.v[0].peer) && !ip_is_loopback(&c.v[0].local));
     ck_assert(!replies_clients(&(struct hs_reply){.type = HS_REPLY_ERROR}, &c));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("agent_replies");
-    TCase *tc = tcase_create("replies");
-    tcase_add_test(tc, info_names_the_process_and_every_port);
-    tcase_add_test(tc, info_lists_the_replicas_that_have_a_numeric_address);
-    tcase_add_test(tc, only_a_known_word_is_a_role);
-    tcase_add_test(tc, cluster_nodes_names_the_server_and_counts_the_nodes);
-    tcase_add_test(tc, config_adds_ports_that_are_in_use);
-    tcase_add_loop_test(tc, only_numeric_addresses_narrow_the_fence, 0,
-                        sizeof(binds) / sizeof(binds[0]));
-    tcase_add_test(tc, a_client_list_shows_both_ends_of_each_tcp_connection);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

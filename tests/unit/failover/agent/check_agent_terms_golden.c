@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-START_TEST(a_file_of_format_1_keeps_its_server_term_and_grantors)
+TEST(a_file_of_format_1_keeps_its_server_term_and_grantors)
 {
     struct hs_lease_saved saved;
     ck_assert(
@@ -24,9 +24,8 @@ START_TEST(a_file_of_format_1_keeps_its_server_term_and_grantors)
     ck_assert_mem_eq(saved.terms.grantors[3].hex, "367c563ad3993c927754227f3a98f75842291099",
                      HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(the_file_of_a_replaced_master_keeps_its_terms_and_its_fence)
+TEST(the_file_of_a_replaced_master_keeps_its_terms_and_its_fence)
 {
     glob_t found;
     ck_assert_int_eq(
@@ -49,15 +48,4 @@ START_TEST(the_file_of_a_replaced_master_keeps_its_terms_and_its_fence)
         ck_assert_ptr_nonnull(strstr(text, part));
     }
     globfree(&found);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("agent_terms_golden");
-    TCase *t = tcase_create("terms");
-    tcase_add_test(t, a_file_of_format_1_keeps_its_server_term_and_grantors);
-    tcase_add_test(t, the_file_of_a_replaced_master_keeps_its_terms_and_its_fence);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

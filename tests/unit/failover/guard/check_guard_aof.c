@@ -132,7 +132,7 @@ static bool combination(size_t number, struct history *h)
     return number == 0;
 }
 
-START_TEST(no_write_of_a_replica_is_lost_and_a_complete_file_keeps_its_master)
+TEST(no_write_of_a_replica_is_lost_and_a_complete_file_keeps_its_master)
 {
     size_t lacking_n = 0, kept_n = 0;
     struct history h;
@@ -150,10 +150,9 @@ START_TEST(no_write_of_a_replica_is_lost_and_a_complete_file_keeps_its_master)
     ck_assert_uint_gt(lacking_n, 10000);
     ck_assert_uint_gt(kept_n, 10000);
 }
-END_TEST
 
 /* Each bit is one doubt about a short file, which clients have written to since the last report. */
-START_TEST(a_shorter_file_is_a_restore_only_without_any_doubt)
+TEST(a_shorter_file_is_a_restore_only_without_any_doubt)
 {
     enum { NO_EXIT = 1, EXPIRY = 2, REWRITING = 4, RECENT = 8, NO_TAIL = 16, DOUBTS = 32 };
     for (int doubts = 0; doubts < DOUBTS; doubts++) {
@@ -170,9 +169,8 @@ START_TEST(a_shorter_file_is_a_restore_only_without_any_doubt)
         ck_assert_msg(guard_aof_may_lack_writes(&restart) == (doubts != 0), "doubts %d", doubts);
     }
 }
-END_TEST
 
-START_TEST(an_offset_counts_as_written_once_the_buffer_has_reached_the_file)
+TEST(an_offset_counts_as_written_once_the_buffer_has_reached_the_file)
 {
     static const struct {
         uint64_t history;
@@ -197,16 +195,5 @@ START_TEST(an_offset_counts_as_written_once_the_buffer_has_reached_the_file)
         ck_assert_int_eq(n.master.aof.settled_bytes, is_first ? 0 : reports[i - 1].bytes);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("guard aof");
-    TCase *t = tcase_create("aof");
-    tcase_set_timeout(t, 60);
-    tcase_add_test(t, no_write_of_a_replica_is_lost_and_a_complete_file_keeps_its_master);
-    tcase_add_test(t, a_shorter_file_is_a_restore_only_without_any_doubt);
-    tcase_add_test(t, an_offset_counts_as_written_once_the_buffer_has_reached_the_file);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 60);

@@ -20,7 +20,7 @@ static void end(void)
 }
 
 /* Its link was down, and the master took writes. The servers may have more patience. */
-START_TEST(a_replica_that_lost_its_master_before_it_died_is_not_told)
+TEST(a_replica_that_lost_its_master_before_it_died_is_not_told)
 {
     start(1, 1);
     w.servers[3].parted = w.now;
@@ -30,9 +30,8 @@ START_TEST(a_replica_that_lost_its_master_before_it_died_is_not_told)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
-START_TEST(a_short_break_before_the_death_does_not_matter)
+TEST(a_short_break_before_the_death_does_not_matter)
 {
     start(1, 1);
     w.servers[3].parted = w.now;
@@ -42,10 +41,9 @@ START_TEST(a_short_break_before_the_death_does_not_matter)
     ck_assert_int_eq(w.replaced, 1);
     end();
 }
-END_TEST
 
 /* What it lacks may be on the master's disk, which a supervisor starts again. */
-START_TEST(a_replica_that_copied_anew_when_its_master_died_is_not_told)
+TEST(a_replica_that_copied_anew_when_its_master_died_is_not_told)
 {
     start(1, 1);
     w.servers[3].parted = w.now;
@@ -56,9 +54,8 @@ START_TEST(a_replica_that_copied_anew_when_its_master_died_is_not_told)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
-START_TEST(a_busy_replica_with_more_data_is_waited_for)
+TEST(a_busy_replica_with_more_data_is_waited_for)
 {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         start(seed, 2);
@@ -72,10 +69,9 @@ START_TEST(a_busy_replica_with_more_data_is_waited_for)
         end();
     }
 }
-END_TEST
 
 /* Of a master that has data it has none, though it calls its link up. */
-START_TEST(a_hearsayd_takes_the_place_of_none_but_another_one)
+TEST(a_hearsayd_takes_the_place_of_none_but_another_one)
 {
     for (int both = 0; both < 2; both++) {
         start(1, 1);
@@ -88,9 +84,8 @@ START_TEST(a_hearsayd_takes_the_place_of_none_but_another_one)
         end();
     }
 }
-END_TEST
 
-START_TEST(one_that_never_answers_does_not_keep_the_other)
+TEST(one_that_never_answers_does_not_keep_the_other)
 {
     start(1, 2);
     w.servers[6].paused = w.now + 60000;
@@ -101,10 +96,9 @@ START_TEST(one_that_never_answers_does_not_keep_the_other)
     ck_assert_int_lt(w.slowest, 2500);
     end();
 }
-END_TEST
 
 /* It would take over the master that it follows now, which is well. */
-START_TEST(a_replica_that_went_to_another_shard_is_not_told)
+TEST(a_replica_that_went_to_another_shard_is_not_told)
 {
     for (int ms = 0; ms <= 4000; ms += 500) {
         start(1, 2);
@@ -117,9 +111,8 @@ START_TEST(a_replica_that_went_to_another_shard_is_not_told)
         end();
     }
 }
-END_TEST
 
-START_TEST(its_link_to_its_new_master_says_nothing_about_the_old_one)
+TEST(its_link_to_its_new_master_says_nothing_about_the_old_one)
 {
     start(1, 2);
     w.servers[3].master = 1;
@@ -129,10 +122,9 @@ START_TEST(its_link_to_its_new_master_says_nothing_about_the_old_one)
     ck_assert(w.servers[6].has_slots);
     end();
 }
-END_TEST
 
 /* What it brings from there would replace all that its new master had. */
-START_TEST(a_replica_that_came_from_another_shard_is_told_when_it_has_copied)
+TEST(a_replica_that_came_from_another_shard_is_told_when_it_has_copied)
 {
     for (int ms = 0; ms <= 30000; ms += ms < 8000 ? 500 : 11000) {
         start(1, 2);
@@ -146,10 +138,9 @@ START_TEST(a_replica_that_came_from_another_shard_is_told_when_it_has_copied)
         end();
     }
 }
-END_TEST
 
 /* Its clients are served while the guards get no answer, for which there may be many reasons. */
-START_TEST(a_master_that_did_not_answer_guards_had_lived_all_the_same)
+TEST(a_master_that_did_not_answer_guards_had_lived_all_the_same)
 {
     start(1, 1);
     w.servers[0].paused = w.now + 60000;
@@ -161,10 +152,9 @@ START_TEST(a_master_that_did_not_answer_guards_had_lived_all_the_same)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
 /* What the master wrote a moment before its death is lost in any failover; seconds are not. */
-START_TEST(a_replica_that_cannot_keep_up_is_not_told)
+TEST(a_replica_that_cannot_keep_up_is_not_told)
 {
     for (int is_short = 0; is_short < 2; is_short++) {
         start(1, 1);
@@ -176,7 +166,6 @@ START_TEST(a_replica_that_cannot_keep_up_is_not_told)
         end();
     }
 }
-END_TEST
 
 /* Most voters stand still in the moment of the election. */
 static void lose_the_first(void)
@@ -190,7 +179,7 @@ static void lose_the_first(void)
         w.servers[i].paused = w.now + 1000;
 }
 
-START_TEST(who_asks_for_votes_again_is_told_again)
+TEST(who_asks_for_votes_again_is_told_again)
 {
     lose_the_first();
     w.valkey = true;
@@ -199,10 +188,9 @@ START_TEST(who_asks_for_votes_again_is_told_again)
     ck_assert_int_eq(w.replaced, 1);
     end();
 }
-END_TEST
 
 /* All guards hear of the lost one before they turn to the next master. */
-START_TEST(a_lost_election_and_another_death_are_no_two_elections_at_once)
+TEST(a_lost_election_and_another_death_are_no_two_elections_at_once, .loops = 5)
 {
     for (uint64_t seed = 1 + (uint64_t)_i; seed <= 300; seed += 5) {
         world_init(&w, seed, 7, 1, 3);
@@ -220,9 +208,8 @@ START_TEST(a_lost_election_and_another_death_are_no_two_elections_at_once)
         end();
     }
 }
-END_TEST
 
-START_TEST(who_would_not_is_left_alone)
+TEST(who_would_not_is_left_alone)
 {
     lose_the_first();
     world_run(&w, 12000);
@@ -230,7 +217,6 @@ START_TEST(who_would_not_is_left_alone)
     ck_assert_int_eq(w.orders, 1);
     end();
 }
-END_TEST
 
 /* ---- and by whom ---- */
 
@@ -243,7 +229,7 @@ static void configure(int guard, const struct hs_guard_conf *conf)
 }
 
 /* They come to the same end first, do nothing, and agree when the one that acts is there. */
-START_TEST(observers_are_not_in_the_way_of_the_one_that_acts)
+TEST(observers_are_not_in_the_way_of_the_one_that_acts)
 {
     for (int late = 0; late <= 300; late += 25) {
         start(1, 1);
@@ -259,9 +245,8 @@ START_TEST(observers_are_not_in_the_way_of_the_one_that_acts)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_quorum_of_one_does_not_let_a_guard_act_alone)
+TEST(a_quorum_of_one_does_not_let_a_guard_act_alone)
 {
     start(1, 1);
     w.conf.quorum = 1;
@@ -273,10 +258,9 @@ START_TEST(a_quorum_of_one_does_not_let_a_guard_act_alone)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
 /* The third guard is away, the second stands still while the master's host is silent. */
-START_TEST(guards_that_find_out_at_different_times_wait_for_each_other)
+TEST(guards_that_find_out_at_different_times_wait_for_each_other)
 {
     for (int ms = 500; ms <= 4000; ms += 500) {
         start(1, 1);
@@ -292,10 +276,9 @@ START_TEST(guards_that_find_out_at_different_times_wait_for_each_other)
         end();
     }
 }
-END_TEST
 
 /* Its last answer was read when they went on, long after it had died. */
-START_TEST(a_master_that_died_while_guards_stood_still_is_replaced)
+TEST(a_master_that_died_while_guards_stood_still_is_replaced)
 {
     for (uint64_t seed = 1; seed <= 200; seed++) {
         world_init(&w, seed, 3, 1, 3);
@@ -309,32 +292,4 @@ START_TEST(a_master_that_died_while_guards_stood_still_is_replaced)
         ck_assert_msg(w.replaced == 1, "seed %d", (int)seed);
         end();
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard choice");
-    TCase *tc = tcase_create("choice");
-
-    tcase_add_test(tc, a_replica_that_lost_its_master_before_it_died_is_not_told);
-    tcase_add_test(tc, a_short_break_before_the_death_does_not_matter);
-    tcase_add_test(tc, a_replica_that_copied_anew_when_its_master_died_is_not_told);
-    tcase_add_test(tc, a_busy_replica_with_more_data_is_waited_for);
-    tcase_add_test(tc, a_hearsayd_takes_the_place_of_none_but_another_one);
-    tcase_add_test(tc, one_that_never_answers_does_not_keep_the_other);
-    tcase_add_test(tc, a_replica_that_went_to_another_shard_is_not_told);
-    tcase_add_test(tc, its_link_to_its_new_master_says_nothing_about_the_old_one);
-    tcase_add_test(tc, a_replica_that_came_from_another_shard_is_told_when_it_has_copied);
-    tcase_add_test(tc, a_master_that_did_not_answer_guards_had_lived_all_the_same);
-    tcase_add_test(tc, a_replica_that_cannot_keep_up_is_not_told);
-    tcase_add_test(tc, who_asks_for_votes_again_is_told_again);
-    tcase_add_loop_test(tc, a_lost_election_and_another_death_are_no_two_elections_at_once, 0, 5);
-    tcase_add_test(tc, who_would_not_is_left_alone);
-    tcase_add_test(tc, observers_are_not_in_the_way_of_the_one_that_acts);
-    tcase_add_test(tc, a_quorum_of_one_does_not_let_a_guard_act_alone);
-    tcase_add_test(tc, guards_that_find_out_at_different_times_wait_for_each_other);
-    tcase_add_test(tc, a_master_that_died_while_guards_stood_still_is_replaced);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

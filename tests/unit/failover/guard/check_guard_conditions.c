@@ -41,7 +41,7 @@ static int number_of_guard(const struct hs_guard *g, hs_ix ix)
 }
 
 /* Tests that use _i run as members (0) and in monitor mode (1). */
-START_TEST(no_failover_is_read_from_the_replica_after_the_crash)
+TEST(no_failover_is_read_from_the_replica_after_the_crash, .loops = 2)
 {
     start(_i, 1, 3);
     w.servers[3].settings.no_failover = true;
@@ -52,9 +52,8 @@ START_TEST(no_failover_is_read_from_the_replica_after_the_crash)
     ck_assert_int_eq(w.replaced, 1);
     end();
 }
-END_TEST
 
-START_TEST(a_setting_that_changes_during_a_hold_is_read_before_the_order)
+TEST(a_setting_that_changes_during_a_hold_is_read_before_the_order, .loops = 2)
 {
     for (int ms = 0; ms < 1000; ms += 100) {
         start(_i, 1, 3);
@@ -66,9 +65,8 @@ START_TEST(a_setting_that_changes_during_a_hold_is_read_before_the_order)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_replica_that_would_refuse_writes_is_not_promoted)
+TEST(a_replica_that_would_refuse_writes_is_not_promoted, .loops = 2)
 {
     for (int replicas = 1; replicas <= 2; replicas++) {
         start(_i, replicas, 3);
@@ -85,9 +83,8 @@ START_TEST(a_replica_that_would_refuse_writes_is_not_promoted)
     ck_assert(w.servers[6].has_slots);
     end();
 }
-END_TEST
 
-START_TEST(priority_decides_only_among_equal_offsets)
+TEST(priority_decides_only_among_equal_offsets, .loops = 2)
 {
     for (int lead = 0; lead < 2; lead++) {
         start(_i, 2, 3);
@@ -99,9 +96,8 @@ START_TEST(priority_decides_only_among_equal_offsets)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_replica_with_a_failed_save_is_passed_over)
+TEST(a_replica_with_a_failed_save_is_passed_over, .loops = 2)
 {
     for (int both = 0; both < 2; both++) {
         start(_i, 2, 3);
@@ -114,10 +110,9 @@ START_TEST(a_replica_with_a_failed_save_is_passed_over)
         end();
     }
 }
-END_TEST
 
 /* The limit is 1 s + 2 x 1000 ms, from the replica's own node timeout. Factor 0 has no limit. */
-START_TEST(the_validity_factor_limits_a_late_failover)
+TEST(the_validity_factor_limits_a_late_failover, .loops = 2)
 {
     for (uint32_t factor = 0; factor < 2; factor++) {
         start(_i, 1, 3);
@@ -134,9 +129,8 @@ START_TEST(the_validity_factor_limits_a_late_failover)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_proxy_that_accepts_and_closes_does_not_delay_the_failover)
+TEST(a_proxy_that_accepts_and_closes_does_not_delay_the_failover, .loops = 2)
 {
     start(_i, 1, 3);
     w.servers[0].has_proxy = true;
@@ -145,9 +139,8 @@ START_TEST(a_proxy_that_accepts_and_closes_does_not_delay_the_failover)
     ck_assert_int_le(w.slowest, 40);
     end();
 }
-END_TEST
 
-START_TEST(closed_connections_prove_nothing_without_a_replica_to_confirm)
+TEST(closed_connections_prove_nothing_without_a_replica_to_confirm, .loops = 2)
 {
     start(_i, 1, 3);
     w.servers[0].has_proxy = w.servers[3].denies = true;
@@ -157,9 +150,8 @@ START_TEST(closed_connections_prove_nothing_without_a_replica_to_confirm)
     ck_assert_int_eq(w.fails, 0);
     end();
 }
-END_TEST
 
-START_TEST(the_investigation_lasts_as_long_as_the_evidence)
+TEST(the_investigation_lasts_as_long_as_the_evidence, .loops = 2)
 {
     start(_i, 1, 3);
     world_kill_saving(&w, 0, 8000, true);
@@ -169,10 +161,9 @@ START_TEST(the_investigation_lasts_as_long_as_the_evidence)
     ck_assert_int_eq(w.replaced, 1);
     end();
 }
-END_TEST
 
 /* A memory test after SIGSEGV looks like a long command until the process exits. */
-START_TEST(a_busy_master_is_reported_once_and_replaced_when_it_exits)
+TEST(a_busy_master_is_reported_once_and_replaced_when_it_exits, .loops = 2)
 {
     start(_i, 1, 3);
     w.servers[0].paused = w.now + 600000;
@@ -183,9 +174,8 @@ START_TEST(a_busy_master_is_reported_once_and_replaced_when_it_exits)
     ck_assert_int_eq(w.replaced, 1);
     end();
 }
-END_TEST
 
-START_TEST(a_proxy_that_keeps_connections_open_leaves_an_event)
+TEST(a_proxy_that_keeps_connections_open_leaves_an_event, .loops = 2)
 {
     start(_i, 1, 3);
     world_kill(&w, 0);
@@ -195,10 +185,9 @@ START_TEST(a_proxy_that_keeps_connections_open_leaves_an_event)
     ck_assert_int_eq(w.held, 3);
     end();
 }
-END_TEST
 
 /* A firewall rule follows later. Both ports refuse then, and no replica can be asked. */
-START_TEST(a_new_idle_connection_cancels_the_close_of_the_old_one)
+TEST(a_new_idle_connection_cancels_the_close_of_the_old_one, .loops = 2)
 {
     start(_i, 1, 3);
     hs_ix master = w.monitors ? 0 : (hs_ix)w.guards_n;
@@ -209,9 +198,8 @@ START_TEST(a_new_idle_connection_cancels_the_close_of_the_old_one)
     ck_assert_int_eq(w.died, 0);
     end();
 }
-END_TEST
 
-START_TEST(an_unreachable_master_is_reported_once)
+TEST(an_unreachable_master_is_reported_once, .loops = 2)
 {
     start(_i, 1, 3);
     w.servers[0].unplugged = true;
@@ -220,9 +208,8 @@ START_TEST(an_unreachable_master_is_reported_once)
     ck_assert_int_eq(w.held, 3);
     end();
 }
-END_TEST
 
-START_TEST(only_a_member_falls_back_to_fail)
+TEST(only_a_member_falls_back_to_fail, .loops = 2)
 {
     for (int denies = 0; denies < 2; denies++) {
         start(_i, 1, 3);
@@ -236,9 +223,8 @@ START_TEST(only_a_member_falls_back_to_fail)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_lagging_view_causes_no_second_order_and_no_hold)
+TEST(a_lagging_view_causes_no_second_order_and_no_hold, .loops = 2)
 {
     start(_i, 2, 3);
     kill_and_wait(5000);
@@ -246,10 +232,9 @@ START_TEST(a_lagging_view_causes_no_second_order_and_no_hold)
     ck_assert_int_eq(w.held, 0);
     end();
 }
-END_TEST
 
 /* The last peer moves into the place of the one that is removed. */
-START_TEST(a_lease_is_renewed_at_its_grantor_after_another_peer_has_left)
+TEST(a_lease_is_renewed_at_its_grantor_after_another_peer_has_left, .loops = 2)
 {
     start(_i, 1, 5);
     struct hs_guard *g = w.guards[0].g;
@@ -264,9 +249,8 @@ START_TEST(a_lease_is_renewed_at_its_grantor_after_another_peer_has_left)
     ck_assert_uint_eq(guard_failover_votes(g), 3);
     end();
 }
-END_TEST
 
-START_TEST(a_failover_ends_when_its_replica_leaves_the_view)
+TEST(a_failover_ends_when_its_replica_leaves_the_view, .loops = 2)
 {
     start(_i, 1, 3);
     struct hs_guard *g = w.guards[0].g;
@@ -279,9 +263,8 @@ START_TEST(a_failover_ends_when_its_replica_leaves_the_view)
     ck_assert_int_eq(w.lost, 0);
     end();
 }
-END_TEST
 
-START_TEST(a_rate_limit_above_the_history_is_capped)
+TEST(a_rate_limit_above_the_history_is_capped, .loops = 2)
 {
     start(_i, 1, 3);
     struct hs_guard *g = w.guards[0].g;
@@ -293,10 +276,9 @@ START_TEST(a_rate_limit_above_the_history_is_capped)
     ck_assert(guard_is_rate_limited(g));
     end();
 }
-END_TEST
 
 /* Guards 3 and 4 turn to another cluster. */
-START_TEST(guards_of_another_cluster_share_neither_quorum_nor_pause)
+TEST(guards_of_another_cluster_share_neither_quorum_nor_pause)
 {
     struct hs_guard_pause pause = {.number = 1, .left_ms = 600000};
     struct hs_guard_state s;
@@ -315,42 +297,12 @@ START_TEST(guards_of_another_cluster_share_neither_quorum_nor_pause)
     ck_assert_int_eq(w.replaced, 1);
     end();
 }
-END_TEST
 
-START_TEST(a_monitored_master_without_slots_is_not_a_guard)
+TEST(a_monitored_master_without_slots_is_not_a_guard)
 {
     start(true, 1, 3);
     w.servers[5].master = -1;
     world_look(&w, 0);
     ck_assert_int_eq(hs_guard_node(w.guards[0].g, 5)->kind, HS_GUARD_SPARE);
     end();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard conditions");
-    TCase *t = tcase_create("conditions");
-    tcase_add_loop_test(t, no_failover_is_read_from_the_replica_after_the_crash, 0, 2);
-    tcase_add_loop_test(t, a_setting_that_changes_during_a_hold_is_read_before_the_order, 0, 2);
-    tcase_add_loop_test(t, a_replica_that_would_refuse_writes_is_not_promoted, 0, 2);
-    tcase_add_loop_test(t, a_replica_with_a_failed_save_is_passed_over, 0, 2);
-    tcase_add_loop_test(t, priority_decides_only_among_equal_offsets, 0, 2);
-    tcase_add_loop_test(t, the_validity_factor_limits_a_late_failover, 0, 2);
-    tcase_add_loop_test(t, a_proxy_that_accepts_and_closes_does_not_delay_the_failover, 0, 2);
-    tcase_add_loop_test(t, closed_connections_prove_nothing_without_a_replica_to_confirm, 0, 2);
-    tcase_add_loop_test(t, the_investigation_lasts_as_long_as_the_evidence, 0, 2);
-    tcase_add_loop_test(t, a_busy_master_is_reported_once_and_replaced_when_it_exits, 0, 2);
-    tcase_add_loop_test(t, a_proxy_that_keeps_connections_open_leaves_an_event, 0, 2);
-    tcase_add_loop_test(t, a_new_idle_connection_cancels_the_close_of_the_old_one, 0, 2);
-    tcase_add_loop_test(t, an_unreachable_master_is_reported_once, 0, 2);
-    tcase_add_loop_test(t, only_a_member_falls_back_to_fail, 0, 2);
-    tcase_add_loop_test(t, a_lagging_view_causes_no_second_order_and_no_hold, 0, 2);
-    tcase_add_loop_test(t, a_lease_is_renewed_at_its_grantor_after_another_peer_has_left, 0, 2);
-    tcase_add_loop_test(t, a_failover_ends_when_its_replica_leaves_the_view, 0, 2);
-    tcase_add_loop_test(t, a_rate_limit_above_the_history_is_capped, 0, 2);
-    tcase_add_test(t, guards_of_another_cluster_share_neither_quorum_nor_pause);
-    tcase_add_test(t, a_monitored_master_without_slots_is_not_a_guard);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

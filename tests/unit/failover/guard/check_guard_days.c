@@ -13,7 +13,7 @@
 static struct world w;
 static struct hs_guard_actions actions;
 
-START_TEST(a_killed_master_is_replaced_within_milliseconds)
+TEST(a_killed_master_is_replaced_within_milliseconds)
 {
     world_init(&w, 1, 3, 1, 3);
     world_run(&w, 5000);
@@ -26,9 +26,8 @@ START_TEST(a_killed_master_is_replaced_within_milliseconds)
     ck_assert_int_le(w.slowest, 20);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(ports_that_close_late_cost_no_more_than_that)
+TEST(ports_that_close_late_cost_no_more_than_that)
 {
     for (int closing = 10; closing <= 50; closing++) {
         world_init(&w, (uint64_t)closing, 3, 1, 3);
@@ -42,10 +41,9 @@ START_TEST(ports_that_close_late_cost_no_more_than_that)
         world_fini(&w);
     }
 }
-END_TEST
 
 /* Its connections get no core, and the thread that answers other guards does. */
-START_TEST(a_guard_that_only_answers_knows_that_it_stalled)
+TEST(a_guard_that_only_answers_knows_that_it_stalled)
 {
     struct hs_guard_question q = {.verb = HS_GUARD_MEET};
     struct hs_guard_answer a;
@@ -60,10 +58,9 @@ START_TEST(a_guard_that_only_answers_knows_that_it_stalled)
     }
     world_fini(&w);
 }
-END_TEST
 
 /* Each guard finds out by itself, and most of them have to know it at one time. */
-START_TEST(a_silent_master_is_given_up_after_the_time_that_was_set)
+TEST(a_silent_master_is_given_up_after_the_time_that_was_set)
 {
     for (uint64_t seed = 1; seed <= 50; seed++) {
         world_init(&w, seed, 3, 1, 3);
@@ -83,9 +80,8 @@ START_TEST(a_silent_master_is_given_up_after_the_time_that_was_set)
         world_fini(&w);
     }
 }
-END_TEST
 
-START_TEST(an_order_that_was_not_given_in_time_is_decided_anew)
+TEST(an_order_that_was_not_given_in_time_is_decided_anew)
 {
     world_init(&w, 1, 3, 1, 3);
     w.late = 2;
@@ -97,10 +93,9 @@ START_TEST(an_order_that_was_not_given_in_time_is_decided_anew)
     ck_assert_int_eq(w.replaced, 1);
     world_fini(&w);
 }
-END_TEST
 
 /* In a large cluster it takes seconds until a new guard knows everybody. */
-START_TEST(a_replica_is_not_new_because_its_master_was_heard_of_later)
+TEST(a_replica_is_not_new_because_its_master_was_heard_of_later)
 {
     for (int ms = 100; ms <= 4000; ms += 1300) {
         world_init(&w, 1, 3, 1, 3);
@@ -116,9 +111,8 @@ START_TEST(a_replica_is_not_new_because_its_master_was_heard_of_later)
         world_fini(&w);
     }
 }
-END_TEST
 
-START_TEST(five_of_twelve_masters_are_replaced_one_after_the_other)
+TEST(five_of_twelve_masters_are_replaced_one_after_the_other)
 {
     world_init(&w, 2, 12, 1, 3);
     world_run(&w, 5000);
@@ -129,7 +123,6 @@ START_TEST(five_of_twelve_masters_are_replaced_one_after_the_other)
     ck_assert_int_eq(w.replaced, 5);
     world_fini(&w);
 }
-END_TEST
 
 /* ---- the checkers, each seen to fire ---- */
 
@@ -160,7 +153,7 @@ static void do_wrong(enum wrong what)
     world_order(&w, 0, 5);
 }
 
-START_TEST(each_checker_speaks_when_its_promise_is_broken)
+TEST(each_checker_speaks_when_its_promise_is_broken)
 {
     static const char *const words[WRONGS] = {
         [NOTHING] = "",
@@ -182,7 +175,6 @@ START_TEST(each_checker_speaks_when_its_promise_is_broken)
         world_fini(&w);
     }
 }
-END_TEST
 
 /* ---- made-up days ---- */
 
@@ -401,7 +393,7 @@ static void day(uint64_t seed)
     }
 }
 
-START_TEST(data_that_nobody_saves_is_noticed)
+TEST(data_that_nobody_saves_is_noticed)
 {
     world_init(&w, 1, 3, 1, 0);
     world_run(&w, 20000);
@@ -414,9 +406,8 @@ START_TEST(data_that_nobody_saves_is_noticed)
     ck_assert_str_eq(w.broken, "data was lost that a replica had (node 0)");
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_death_that_nobody_answers_is_noticed)
+TEST(a_death_that_nobody_answers_is_noticed)
 {
     world_init(&w, 1, 3, 1, 3);
     for (int i = 0; i < 3; i++)
@@ -434,9 +425,8 @@ START_TEST(a_death_that_nobody_answers_is_noticed)
     w.guards_n = 3;
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(no_day_breaks_a_promise)
+TEST(no_day_breaks_a_promise, .tags = "random")
 {
     const char *from = getenv("GUARD_SEED"), *many = getenv("GUARD_DAYS");
     uint64_t seed = from != NULL ? strtoull(from, NULL, 10) : 1;
@@ -451,31 +441,4 @@ START_TEST(no_day_breaks_a_promise)
     }
     ck_assert_int_gt(replaced, 0);
     ck_assert_int_ge(orders, replaced);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("guard days");
-    TCase *t = tcase_create("days");
-    tcase_add_test(t, a_killed_master_is_replaced_within_milliseconds);
-    tcase_add_test(t, ports_that_close_late_cost_no_more_than_that);
-    tcase_add_test(t, a_guard_that_only_answers_knows_that_it_stalled);
-    tcase_add_test(t, a_silent_master_is_given_up_after_the_time_that_was_set);
-    tcase_add_test(t, an_order_that_was_not_given_in_time_is_decided_anew);
-    tcase_add_test(t, a_replica_is_not_new_because_its_master_was_heard_of_later);
-    tcase_add_test(t, five_of_twelve_masters_are_replaced_one_after_the_other);
-    tcase_add_test(t, each_checker_speaks_when_its_promise_is_broken);
-    tcase_add_test(t, data_that_nobody_saves_is_noticed);
-    tcase_add_test(t, a_death_that_nobody_answers_is_noticed);
-    suite_add_tcase(s, t);
-    t = tcase_create("random");
-    tcase_add_test(t, no_day_breaks_a_promise);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

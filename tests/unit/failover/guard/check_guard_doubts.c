@@ -65,25 +65,23 @@ static void stand_still(int replicas, int which)
     world_run(&w, 2000);
 }
 
-START_TEST(a_replica_that_stands_still_gets_no_order_that_it_would_follow_later)
+TEST(a_replica_that_stands_still_gets_no_order_that_it_would_follow_later)
 {
     stand_still(1, 3);
     world_start(&w, 0, true);
     world_run(&w, 15000);
     end();
 }
-END_TEST
 
-START_TEST(the_other_replica_waits_because_it_may_have_less)
+TEST(the_other_replica_waits_because_it_may_have_less)
 {
     stand_still(2, 6);
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
 /* Its link is up as long as there is something left to read from its dead master. */
-START_TEST(a_replica_reads_first_what_its_master_has_sent)
+TEST(a_replica_reads_first_what_its_master_has_sent)
 {
     enum hs_guard_hold why;
     world_init(&w, 1, 3, 1, 3);
@@ -105,10 +103,9 @@ START_TEST(a_replica_reads_first_what_its_master_has_sent)
     ck_assert_uint_eq(hs_guard_candidate(g, place(0, 0), &why), place(0, 3));
     end();
 }
-END_TEST
 
 /* The other one, which has read all, was sent less before the master ended. */
-START_TEST(a_replica_that_has_more_may_read_it_first)
+TEST(a_replica_that_has_more_may_read_it_first)
 {
     enum hs_guard_hold why;
     world_init(&w, 1, 3, 2, 3);
@@ -135,10 +132,9 @@ START_TEST(a_replica_that_has_more_may_read_it_first)
     ck_assert_uint_eq(hs_guard_candidate(g, place(0, 0), &why), place(0, 6));
     end();
 }
-END_TEST
 
 /* It may have started again without its data, and has said nothing about that yet. */
-START_TEST(what_a_replica_said_before_its_connection_ended_does_not_count)
+TEST(what_a_replica_said_before_its_connection_ended_does_not_count)
 {
     enum hs_guard_hold why;
     world_init(&w, 1, 3, 1, 3);
@@ -156,10 +152,9 @@ START_TEST(what_a_replica_said_before_its_connection_ended_does_not_count)
     ck_assert_int_eq(why, HS_GUARD_NO_ANSWER);
     end();
 }
-END_TEST
 
 /* Without rights to give an order, guards call the master failed, and the servers choose. */
-START_TEST(another_replica_than_the_one_that_was_named_may_win)
+TEST(another_replica_than_the_one_that_was_named_may_win)
 {
     struct hs_guard_event tick = {.type = HS_GUARD_EV_TICK};
     world_init(&w, 1, 3, 2, 3);
@@ -179,11 +174,10 @@ START_TEST(another_replica_than_the_one_that_was_named_may_win)
     ck_assert_uint_eq(out.v[0].replica, place(0, 6));
     end();
 }
-END_TEST
 
 /* The kernel ends a process's connections first, its listeners last, and on a busy host there
  * is time between. */
-START_TEST(ports_that_outlast_the_process_are_no_life)
+TEST(ports_that_outlast_the_process_are_no_life)
 {
     for (int closing = 60; closing <= 1000; closing += 47) {
         world_init(&w, (uint64_t)closing, 3, 1, 3);
@@ -195,7 +189,6 @@ START_TEST(ports_that_outlast_the_process_are_no_life)
         end();
     }
 }
-END_TEST
 
 /* ---- hosts ---- */
 
@@ -269,12 +262,11 @@ static bool fences(enum cut cut)
     return fenced;
 }
 
-START_TEST(a_host_is_not_turned_off_because_one_guard_does_not_reach_it)
+TEST(a_host_is_not_turned_off_because_one_guard_does_not_reach_it)
 {
     for (int cut = 0; cut < CUTS; cut++)
         ck_assert_msg(fences((enum cut)cut) == (cut == FROM_ALL), "case %d", cut);
 }
-END_TEST
 
 /* What the second guard says of the first master to one that asks before its script. */
 static enum hs_guard_word ask_second(void)
@@ -325,7 +317,7 @@ static bool fences_beside(enum stands how, int64_t for_ms, bool is_off)
     return fenced;
 }
 
-START_TEST(a_guard_that_has_to_look_first_is_no_witness_of_silence)
+TEST(a_guard_that_has_to_look_first_is_no_witness_of_silence)
 {
     for (int64_t ms = 100; ms <= 3000; ms += 290)
         for (int how = RUNS; how <= GETS_NO_CORE; how++)
@@ -334,10 +326,9 @@ START_TEST(a_guard_that_has_to_look_first_is_no_witness_of_silence)
     ck_assert(fences_beside(RUNS, 0, true));
     ck_assert(fences_beside(STANDS_STILL, 1000, true));
 }
-END_TEST
 
 /* Two of five guards go on asking the others, whose scripts have said that the host is off. */
-START_TEST(a_script_that_fails_for_some_guards_keeps_nobody_from_acting)
+TEST(a_script_that_fails_for_some_guards_keeps_nobody_from_acting)
 {
     world_init(&w, 1, 3, 1, 5);
     w.conf.has_fence = true;
@@ -356,28 +347,4 @@ START_TEST(a_script_that_fails_for_some_guards_keeps_nobody_from_acting)
     world_run(&w, 1000);
     ck_assert_int_eq(w.replaced, 1);
     end();
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("guard doubts");
-    TCase *t = tcase_create("doubts");
-    tcase_add_test(t, a_replica_that_stands_still_gets_no_order_that_it_would_follow_later);
-    tcase_add_test(t, the_other_replica_waits_because_it_may_have_less);
-    tcase_add_test(t, a_replica_reads_first_what_its_master_has_sent);
-    tcase_add_test(t, a_replica_that_has_more_may_read_it_first);
-    tcase_add_test(t, what_a_replica_said_before_its_connection_ended_does_not_count);
-    tcase_add_test(t, another_replica_than_the_one_that_was_named_may_win);
-    tcase_add_test(t, ports_that_outlast_the_process_are_no_life);
-    tcase_add_test(t, a_host_is_not_turned_off_because_one_guard_does_not_reach_it);
-    tcase_add_test(t, a_guard_that_has_to_look_first_is_no_witness_of_silence);
-    tcase_add_test(t, a_script_that_fails_for_some_guards_keeps_nobody_from_acting);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

@@ -171,7 +171,7 @@ static void start(uint32_t nodes_max)
     g = hs_guard_init(hs_alloc(hs_guard_size(nodes_max)), nodes_max, &conf, (hs_mono){now});
 }
 
-START_TEST(no_sequence_of_events_breaks_an_invariant)
+TEST(no_sequence_of_events_breaks_an_invariant)
 {
     for (uint32_t seed = 1; seed <= 200; seed++) {
         uint64_t runs[NODES + 2] = {0};
@@ -194,10 +194,9 @@ START_TEST(no_sequence_of_events_breaks_an_invariant)
     }
     ck_assert_int_gt(orders, 0);
 }
-END_TEST
 
 /* Half of 448 masters crash at once. Each is probed, and each survivor is pinged. */
-START_TEST(work_that_does_not_fit_into_one_step_follows_in_the_next)
+TEST(work_that_does_not_fit_into_one_step_follows_in_the_next)
 {
     enum { SHARDS = (MANY - GUARDS) / 2 };
     static bool is_asked[MANY];
@@ -219,9 +218,8 @@ START_TEST(work_that_does_not_fit_into_one_step_follows_in_the_next)
         ck_assert_msg(is_asked[ix], "master %u", ix);
     hs_free(g);
 }
-END_TEST
 
-START_TEST(guards_beyond_the_limit_are_ignored)
+TEST(guards_beyond_the_limit_are_ignored)
 {
     struct hs_guard_answer a = {.word = HS_GUARD_WORD_OK};
     struct hs_guard_peer peers[HS_GUARDS_MAX];
@@ -239,16 +237,4 @@ START_TEST(guards_beyond_the_limit_are_ignored)
     ck_assert_uint_eq(peers[HS_GUARDS_MAX - 1].node, HS_GUARDS_MAX);
     hs_topo_destroy(t);
     hs_free(g);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard events");
-    TCase *t = tcase_create("events");
-    tcase_add_test(t, no_sequence_of_events_breaks_an_invariant);
-    tcase_add_test(t, work_that_does_not_fit_into_one_step_follows_in_the_next);
-    tcase_add_test(t, guards_beyond_the_limit_are_ignored);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -1,6 +1,6 @@
 /* check_guard_holds.c - the manual's table of reasons is the code's table.
  *
- * `check_guard_holds --print` prints docs/reference/reasons.md.
+ * `HS_UPDATE_DOCS=1 check_guard_holds` writes docs/reference/reasons.md.
  */
 /* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define PAGE HS_SOURCE_DIR "/docs/reference/reasons.md"
+
 static const char *table(void)
 {
     static const char *const severities[] = {"notice", "warning", "error"};
@@ -18,7 +20,7 @@ static const char *table(void)
     char *end = stpcpy(
         text,
         "# Failover reasons\n\n"
-        "`build/check_guard_holds --print` generates this page.\n\n"
+        "`HS_UPDATE_DOCS=1 build/check_guard_holds` generates this page.\n\n"
         "`+guard-held`, `+guard-switchover` and `HEARSAY GUARD` use these names. Each reason has\n"
         "a [proof](failover.md#proofs) and an\n"
         "[outcome](../guides/failover-guards.md#three-outcomes). `GUARD CHECK` fails if any shard\n"
@@ -34,25 +36,23 @@ static const char *table(void)
     return text;
 }
 
-START_TEST(the_manual_has_the_generated_table)
+static void write_page(void)
+{
+    FILE *f = fopen(PAGE, "w");
+    ck_assert_ptr_nonnull(f);
+    fputs(table(), f);
+    ck_assert_int_eq(fclose(f), 0);
+}
+
+TEST(the_manual_has_the_generated_table)
 {
     static char page[1 << 16];
-    FILE *f = fopen(HS_SOURCE_DIR "/docs/reference/reasons.md", "r");
+    if (getenv("HS_UPDATE_DOCS") != NULL)
+        write_page();
+    FILE *f = fopen(PAGE, "r");
     ck_assert_ptr_nonnull(f);
     ck_assert_uint_gt(fread(page, 1, sizeof(page) - 1, f), 0);
     fclose(f);
-    ck_assert_msg(strcmp(page, table()) == 0, "replace docs/reference/reasons.md "
-                                              "with the output of check_guard_holds --print");
-}
-END_TEST
-
-int main(int argc, char **argv)
-{
-    if (argc == 2 && strcmp(argv[1], "--print") == 0)
-        return fputs(table(), stdout) == EOF;
-    Suite *suite = suite_create("guard/holds");
-    TCase *tc = tcase_create("holds");
-    tcase_add_test(tc, the_manual_has_the_generated_table);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
+    ck_assert_msg(strcmp(page, table()) == 0,
+                  PAGE " differs from the table; write it with HS_UPDATE_DOCS=1");
 }

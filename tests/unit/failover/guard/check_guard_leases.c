@@ -84,7 +84,7 @@ static void each_guard(void (*fault)(struct hosts *, int))
 
 /* ---- failovers ---- */
 
-START_TEST(a_lost_host_is_replaced_within_700_ms)
+TEST(a_lost_host_is_replaced_within_700_ms, .loops = LAYOUTS)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         begin_leased(seed, layouts[_i]);
@@ -94,9 +94,8 @@ START_TEST(a_lost_host_is_replaced_within_700_ms)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_partition_loses_at_most_one_lease_and_the_old_master_returns_unfenced)
+TEST(a_partition_loses_at_most_one_lease_and_the_old_master_returns_unfenced, .loops = LAYOUTS)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         begin_leased(seed, layouts[_i]);
@@ -110,9 +109,8 @@ START_TEST(a_partition_loses_at_most_one_lease_and_the_old_master_returns_unfenc
         end();
     }
 }
-END_TEST
 
-START_TEST(a_crashed_agent_costs_a_failover_and_no_write)
+TEST(a_crashed_agent_costs_a_failover_and_no_write)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         begin_leased(seed, plain);
@@ -125,9 +123,8 @@ START_TEST(a_crashed_agent_costs_a_failover_and_no_write)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_replica_that_lags_behind_a_fenced_master_is_not_promoted)
+TEST(a_replica_that_lags_behind_a_fenced_master_is_not_promoted)
 {
     begin_leased(1, plain);
     w.cut[0][w.servers[HOSTS_SHARDS].host] = true;
@@ -137,9 +134,8 @@ START_TEST(a_replica_that_lags_behind_a_fenced_master_is_not_promoted)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
-START_TEST(a_holder_that_hears_no_reply_is_replaced)
+TEST(a_holder_that_hears_no_reply_is_replaced)
 {
     begin_leased(1, plain);
     for (int i = 1; i < w.hosts_n; i++)
@@ -148,9 +144,8 @@ START_TEST(a_holder_that_hears_no_reply_is_replaced)
     expect_failover(1000, 1800);
     end();
 }
-END_TEST
 
-START_TEST(a_reported_exit_waits_only_for_the_replica)
+TEST(a_reported_exit_waits_only_for_the_replica, .loops = 2)
 {
     int64_t backlog_ms = _i * 200;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -164,9 +159,8 @@ START_TEST(a_reported_exit_waits_only_for_the_replica)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_report_about_another_process_proves_nothing)
+TEST(a_report_about_another_process_proves_nothing, .loops = 2)
 {
     begin(1, (struct hosts_layout){.replicas = 1, .guards = 3, .has_no_agents = true});
     struct hs_lease_request q = {.verb = HS_LEASE_REPORT,
@@ -179,11 +173,10 @@ START_TEST(a_report_about_another_process_proves_nothing)
                         .type = HS_GUARD_EV_REQUEST, .request = &q, .reply = &reply});
     end_unharmed();
 }
-END_TEST
 
 /* ---- the cluster outlives hearsay ---- */
 
-START_TEST(one_side_of_the_grantors_may_die_and_the_other_later)
+TEST(one_side_of_the_grantors_may_die_and_the_other_later, .loops = 2)
 {
     begin_leased(1, plain);
     for (int side = 0; side < 2; side++) {
@@ -197,9 +190,8 @@ START_TEST(one_side_of_the_grantors_may_die_and_the_other_later)
     hosts_run(&w, 2000);
     end_unharmed();
 }
-END_TEST
 
-START_TEST(a_rolling_upgrade_costs_nothing)
+TEST(a_rolling_upgrade_costs_nothing, .loops = LAYOUTS)
 {
     begin_leased(1, layouts[_i]);
     for (int i = 0; i < w.hosts_n; i++) {
@@ -213,9 +205,8 @@ START_TEST(a_rolling_upgrade_costs_nothing)
     ck_assert_int_eq(cover(0), HS_LEASE_COVER_LEASED);
     end_unharmed();
 }
-END_TEST
 
-START_TEST(stopping_everything_at_nearly_the_same_time_costs_nothing)
+TEST(stopping_everything_at_nearly_the_same_time_costs_nothing, .loops = LAYOUTS)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         begin_leased(seed, layouts[_i]);
@@ -227,9 +218,8 @@ START_TEST(stopping_everything_at_nearly_the_same_time_costs_nothing)
         end_unharmed();
     }
 }
-END_TEST
 
-START_TEST(fences_open_within_the_bound_when_everything_is_killed)
+TEST(fences_open_within_the_bound_when_everything_is_killed)
 {
     begin_leased(1, plain);
     ck_assert_int_eq(hosts_cover(&w, w.first_guard, 0).reopen_ms, HOSTS_REOPEN_MS);
@@ -242,9 +232,8 @@ START_TEST(fences_open_within_the_bound_when_everything_is_killed)
         ck_assert(hosts_is_open(&w, i));
     end();
 }
-END_TEST
 
-START_TEST(an_agent_that_restarts_at_once_causes_no_failover)
+TEST(an_agent_that_restarts_at_once_causes_no_failover)
 {
     begin_leased(1, plain);
     hosts_kill(&w, 0);
@@ -256,9 +245,8 @@ START_TEST(an_agent_that_restarts_at_once_causes_no_failover)
     ck_assert_int_le(w.servers[0].closed_ms, 5);
     end();
 }
-END_TEST
 
-START_TEST(short_stalls_and_partitions_cost_nothing)
+TEST(short_stalls_and_partitions_cost_nothing)
 {
     begin_leased(1, plain);
     for (int i = 0; i < 20; i++) {
@@ -272,10 +260,9 @@ START_TEST(short_stalls_and_partitions_cost_nothing)
     }
     end_unharmed();
 }
-END_TEST
 
 /* One message in 50 waits for a TCP retransmission, and one process after another is starved. */
-START_TEST(a_bad_network_and_busy_cores_cost_nothing)
+TEST(a_bad_network_and_busy_cores_cost_nothing)
 {
     begin_leased(1, plain);
     w.delay_ms = 10;
@@ -291,9 +278,8 @@ START_TEST(a_bad_network_and_busy_cores_cost_nothing)
     ck_assert_int_eq(cover(0), HS_LEASE_COVER_LEASED);
     end_unharmed();
 }
-END_TEST
 
-START_TEST(a_lost_election_reopens_the_old_master)
+TEST(a_lost_election_reopens_the_old_master)
 {
     begin_leased(1, plain);
     w.election_ms = 100000000;
@@ -307,9 +293,8 @@ START_TEST(a_lost_election_reopens_the_old_master)
     ck_assert(w.owners[0] == 0 && hosts_is_open(&w, 0));
     end();
 }
-END_TEST
 
-START_TEST(a_master_that_returns_before_an_order_is_taken_reopens_at_once)
+TEST(a_master_that_returns_before_an_order_is_taken_reopens_at_once, .loops = 2)
 {
     begin_leased(1, plain);
     w.servers[REPLICA].refuses_orders = _i == 0;
@@ -321,9 +306,8 @@ START_TEST(a_master_that_returns_before_an_order_is_taken_reopens_at_once)
     ck_assert(w.orders == 0 && hosts_is_open(&w, 0));
     end();
 }
-END_TEST
 
-START_TEST(a_revocation_survives_the_restart_of_every_grantor)
+TEST(a_revocation_survives_the_restart_of_every_grantor, .loops = 2)
 {
     begin_leased(1, plain);
     hosts_isolate(&w, 0, true);
@@ -338,11 +322,10 @@ START_TEST(a_revocation_survives_the_restart_of_every_grantor)
     ck_assert(w.failovers == 1 && w.servers[0].is_master && !hosts_is_open(&w, 0));
     end();
 }
-END_TEST
 
 /* ---- which masters are leased ---- */
 
-START_TEST(a_master_that_no_guard_could_replace_is_not_fenced)
+TEST(a_master_that_no_guard_could_replace_is_not_fenced, .loops = 8)
 {
     static const enum hs_lease_cover covers[] = {
         HS_LEASE_COVER_NO_FAILOVER, HS_LEASE_COVER_NO_FAILOVER, HS_LEASE_COVER_NO_FAILOVER,
@@ -369,9 +352,8 @@ START_TEST(a_master_that_no_guard_could_replace_is_not_fenced)
     ck_assert_int_eq(cover(0), HS_LEASE_COVER_NO_AGENT);
     end_unharmed();
 }
-END_TEST
 
-START_TEST(a_pause_disarms_within_one_renewal)
+TEST(a_pause_disarms_within_one_renewal, .loops = SEEDS)
 {
     begin_leased((uint64_t)_i, plain);
     hosts_pause(&w, w.first_guard, 60000);
@@ -381,9 +363,8 @@ START_TEST(a_pause_disarms_within_one_renewal)
     hosts_run(&w, 2000);
     end_unharmed();
 }
-END_TEST
 
-START_TEST(a_host_with_most_of_the_masters_is_not_fenced)
+TEST(a_host_with_most_of_the_masters_is_not_fenced)
 {
     begin(1, (struct hosts_layout){.replicas = 1, .guards = 3, .masters_per_host = 2});
     ck_assert_int_eq(cover(0), HS_LEASE_COVER_SHARED_HOST);
@@ -393,9 +374,8 @@ START_TEST(a_host_with_most_of_the_masters_is_not_fenced)
     ck_assert(hosts_is_open(&w, 0) && hosts_is_open(&w, 1));
     end_unharmed();
 }
-END_TEST
 
-START_TEST(guards_that_only_observe_ask_for_no_lease)
+TEST(guards_that_only_observe_ask_for_no_lease, .loops = 2)
 {
     begin_leased(1, plain);
     w.conf.acts = false;
@@ -410,10 +390,9 @@ START_TEST(guards_that_only_observe_ask_for_no_lease)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
 /* The replicas report through the agents that the table names; '0' is the master's own. */
-START_TEST(the_terms_name_each_other_agent_once)
+TEST(the_terms_name_each_other_agent_once, .loops = 4)
 {
     static const char *const agents[] = {"213", "212", "010", "000"};
     static const char *const witnesses[] = {"123", "12", "1", ""};
@@ -435,9 +414,8 @@ START_TEST(the_terms_name_each_other_agent_once)
     ck_assert_int_eq(hosts_cover(&w, w.first_guard, REPLICA).state.fence, HS_LEASE_FENCE_READY);
     end();
 }
-END_TEST
 
-START_TEST(a_master_that_leaves_the_view_ends_its_revocation)
+TEST(a_master_that_leaves_the_view_ends_its_revocation)
 {
     begin_leased(1, plain);
     w.servers[REPLICA].busy_until = w.now + 1500;
@@ -453,9 +431,8 @@ START_TEST(a_master_that_leaves_the_view_ends_its_revocation)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
-START_TEST(the_lease_follows_changes_of_roles_and_guards)
+TEST(the_lease_follows_changes_of_roles_and_guards)
 {
     begin_leased(1, layouts[1]);
     hosts_switch(&w, REPLICA);
@@ -473,12 +450,11 @@ START_TEST(the_lease_follows_changes_of_roles_and_guards)
     expect_failover(400, 750);
     end();
 }
-END_TEST
 
 /* ---- without agents ---- */
 
 /* The guards get the FIN, and the replica does not. */
-START_TEST(a_deleted_pod_is_replaced_after_an_orderly_close)
+TEST(a_deleted_pod_is_replaced_after_an_orderly_close)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         begin(seed, (struct hosts_layout){.replicas = 1, .guards = 3, .has_no_agents = true});
@@ -491,10 +467,9 @@ START_TEST(a_deleted_pod_is_replaced_after_an_orderly_close)
         end();
     }
 }
-END_TEST
 
 /* A reset, or a FIN from a proxy while the master still writes to its replica. */
-START_TEST(other_closes_followed_by_silence_prove_nothing)
+TEST(other_closes_followed_by_silence_prove_nothing, .loops = 2)
 {
     begin(1, (struct hosts_layout){.replicas = 1, .guards = 3, .has_no_agents = true});
     hosts_isolate(&w, 0, true);
@@ -506,9 +481,8 @@ START_TEST(other_closes_followed_by_silence_prove_nothing)
     hosts_run(&w, 6000);
     end_unharmed();
 }
-END_TEST
 
-START_TEST(silent_after_keeps_its_time)
+TEST(silent_after_keeps_its_time, .loops = 2)
 {
     uint32_t after_ms = _i == 0 ? 1000 : 4000;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -523,41 +497,4 @@ START_TEST(silent_after_keeps_its_time)
         expect_failover(after_ms, after_ms + after_ms / 10 + 100);
         end();
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard leases");
-    TCase *t = tcase_create("leases");
-    tcase_add_loop_test(t, a_lost_host_is_replaced_within_700_ms, 0, LAYOUTS);
-    tcase_add_loop_test(t, a_partition_loses_at_most_one_lease_and_the_old_master_returns_unfenced,
-                        0, LAYOUTS);
-    tcase_add_test(t, a_crashed_agent_costs_a_failover_and_no_write);
-    tcase_add_test(t, a_replica_that_lags_behind_a_fenced_master_is_not_promoted);
-    tcase_add_test(t, a_holder_that_hears_no_reply_is_replaced);
-    tcase_add_loop_test(t, a_reported_exit_waits_only_for_the_replica, 0, 2);
-    tcase_add_loop_test(t, a_report_about_another_process_proves_nothing, 0, 2);
-    tcase_add_loop_test(t, one_side_of_the_grantors_may_die_and_the_other_later, 0, 2);
-    tcase_add_loop_test(t, a_rolling_upgrade_costs_nothing, 0, LAYOUTS);
-    tcase_add_loop_test(t, stopping_everything_at_nearly_the_same_time_costs_nothing, 0, LAYOUTS);
-    tcase_add_test(t, fences_open_within_the_bound_when_everything_is_killed);
-    tcase_add_test(t, an_agent_that_restarts_at_once_causes_no_failover);
-    tcase_add_test(t, short_stalls_and_partitions_cost_nothing);
-    tcase_add_test(t, a_bad_network_and_busy_cores_cost_nothing);
-    tcase_add_test(t, a_lost_election_reopens_the_old_master);
-    tcase_add_loop_test(t, a_master_that_returns_before_an_order_is_taken_reopens_at_once, 0, 2);
-    tcase_add_loop_test(t, a_revocation_survives_the_restart_of_every_grantor, 0, 2);
-    tcase_add_loop_test(t, a_master_that_no_guard_could_replace_is_not_fenced, 0, 8);
-    tcase_add_loop_test(t, a_pause_disarms_within_one_renewal, 0, SEEDS);
-    tcase_add_test(t, a_host_with_most_of_the_masters_is_not_fenced);
-    tcase_add_loop_test(t, guards_that_only_observe_ask_for_no_lease, 0, 2);
-    tcase_add_loop_test(t, the_terms_name_each_other_agent_once, 0, 4);
-    tcase_add_test(t, a_master_that_leaves_the_view_ends_its_revocation);
-    tcase_add_test(t, the_lease_follows_changes_of_roles_and_guards);
-    tcase_add_test(t, a_deleted_pod_is_replaced_after_an_orderly_close);
-    tcase_add_loop_test(t, other_closes_followed_by_silence_prove_nothing, 0, 2);
-    tcase_add_loop_test(t, silent_after_keeps_its_time, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

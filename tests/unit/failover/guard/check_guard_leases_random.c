@@ -253,7 +253,7 @@ static uint64_t setting(const char *name, uint64_t otherwise)
     return text != NULL ? strtoull(text, NULL, 10) : otherwise;
 }
 
-START_TEST(two_masters_are_never_open_and_every_master_is_leased_again)
+TEST(two_masters_are_never_open_and_every_master_is_leased_again, .tags = "random")
 {
     uint64_t first = setting("LEASE_SEED", 1), runs = setting("LEASE_RUNS", RUNS);
     uint64_t orders = 0, failovers = 0;
@@ -271,14 +271,4 @@ START_TEST(two_masters_are_never_open_and_every_master_is_leased_again)
            (unsigned long long)orders, (unsigned long long)failovers);
     fflush(stdout);
     ck_assert_uint_ge(failovers, runs / 10); /* otherwise the faults hide the protocol */
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard leases random");
-    TCase *t = tcase_create("random");
-    tcase_add_test(t, two_masters_are_never_open_and_every_master_is_leased_again);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -37,7 +37,7 @@ static void expect_closed_until_demoted(void)
 
 enum { ALONE, WITH_GUARDS, WITHOUT_FILE, WITHOUT_TABLE, SITUATIONS };
 
-START_TEST(a_living_agent_never_reopens_a_replaced_master)
+TEST(a_living_agent_never_reopens_a_replaced_master, .loops = SITUATIONS)
 {
     begin_leased(1);
     hosts_run(&w, HOSTS_REOPEN_MS);
@@ -55,10 +55,9 @@ START_TEST(a_living_agent_never_reopens_a_replaced_master)
     expect_closed_until_demoted();
     end();
 }
-END_TEST
 
 /* Restarted grantors can neither release their promises nor name the terms. */
-START_TEST(a_guard_reopens_a_master_that_was_not_replaced)
+TEST(a_guard_reopens_a_master_that_was_not_replaced, .loops = 2)
 {
     begin_leased(1);
     w.servers[REPLICA].busy_until = w.now + 2000;
@@ -76,9 +75,8 @@ START_TEST(a_guard_reopens_a_master_that_was_not_replaced)
     ck_assert(w.owners[0] == 0 && hosts_is_open(&w, 0));
     end();
 }
-END_TEST
 
-START_TEST(an_agent_that_restarts_without_its_state_causes_no_failover)
+TEST(an_agent_that_restarts_without_its_state_causes_no_failover)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -89,9 +87,8 @@ START_TEST(an_agent_that_restarts_without_its_state_causes_no_failover)
     ck_assert(is_leased(0) && w.orders == 0 && w.servers[0].closed_ms <= 10);
     end();
 }
-END_TEST
 
-START_TEST(a_witness_names_the_lost_terms_after_all_guards_have_restarted)
+TEST(a_witness_names_the_lost_terms_after_all_guards_have_restarted)
 {
     begin_leased(1);
     w.servers[0].has_saved = false;
@@ -106,9 +103,8 @@ START_TEST(a_witness_names_the_lost_terms_after_all_guards_have_restarted)
     ck_assert_int_lt(w.servers[0].closed_ms, 3000);
     end();
 }
-END_TEST
 
-START_TEST(a_master_with_an_outside_replica_gets_no_lease)
+TEST(a_master_with_an_outside_replica_gets_no_lease)
 {
     begin_leased(1);
     w.servers[0].outside_n = 1;
@@ -117,9 +113,8 @@ START_TEST(a_master_with_an_outside_replica_gets_no_lease)
     ck_assert(hosts_is_open(&w, 0) && !is_leased(0));
     end();
 }
-END_TEST
 
-START_TEST(a_fenced_master_that_answers_shows_what_an_outside_replica_has)
+TEST(a_fenced_master_that_answers_shows_what_an_outside_replica_has)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -129,9 +124,8 @@ START_TEST(a_fenced_master_that_answers_shows_what_an_outside_replica_has)
     ck_assert_int_eq(w.lost_writes, 0);
     end();
 }
-END_TEST
 
-START_TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
+TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -140,9 +134,8 @@ START_TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
     ck_assert(w.owners[0] == REPLICA && w.orders == 0);
     end();
 }
-END_TEST
 
-START_TEST(a_master_that_has_just_begun_a_migration_does_not_hand_over)
+TEST(a_master_that_has_just_begun_a_migration_does_not_hand_over)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -152,9 +145,8 @@ START_TEST(a_master_that_has_just_begun_a_migration_does_not_hand_over)
     ck_assert_int_eq(w.owners[0], 0);
     end();
 }
-END_TEST
 
-START_TEST(a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order)
+TEST(a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -164,9 +156,8 @@ START_TEST(a_master_hands_over_after_the_guards_have_missed_the_time_for_an_orde
     ck_assert(w.owners[0] == REPLICA && w.orders == 0);
     end();
 }
-END_TEST
 
-START_TEST(a_former_master_is_not_promoted_while_its_port_is_closed)
+TEST(a_former_master_is_not_promoted_while_its_port_is_closed)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -183,9 +174,8 @@ START_TEST(a_former_master_is_not_promoted_while_its_port_is_closed)
     ck_assert_int_eq(w.owners[0], 0);
     end();
 }
-END_TEST
 
-START_TEST(a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over)
+TEST(a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over)
 {
     begin_leased(1);
     for (int i = w.first_guard; i < w.hosts_n; i++)
@@ -194,9 +184,8 @@ START_TEST(a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over)
     ck_assert(w.owners[0] == 0 && w.servers[0].closed_ms == 0);
     end();
 }
-END_TEST
 
-START_TEST(a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent)
+TEST(a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent)
 {
     begin_leased(1);
     hosts_kill(&w, 0);
@@ -205,9 +194,8 @@ START_TEST(a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent)
     ck_assert(w.orders == 0 && w.owners[0] == 0);
     hosts_fini(&w); /* the checker objects to a revocation of an open port, even without an order */
 }
-END_TEST
 
-START_TEST(a_replica_that_does_not_reach_the_voters_gets_no_order)
+TEST(a_replica_that_does_not_reach_the_voters_gets_no_order, .loops = 2)
 {
     begin_leased(1 + _i);
     w.cut[REPLICA][1] = w.cut[1][REPLICA] = true;
@@ -217,10 +205,9 @@ START_TEST(a_replica_that_does_not_reach_the_voters_gets_no_order)
     ck_assert_int_eq(w.owners[0], _i * 2 * REPLICA);
     end();
 }
-END_TEST
 
 /* The stall ends shortly before or after the fence's timeout. */
-START_TEST(a_replaced_master_stays_closed_after_a_stall_of_its_agent)
+TEST(a_replaced_master_stays_closed_after_a_stall_of_its_agent, .loops = 2)
 {
     begin_leased(1);
     hosts_isolate(&w, 0, true);
@@ -230,9 +217,8 @@ START_TEST(a_replaced_master_stays_closed_after_a_stall_of_its_agent)
     expect_closed_until_demoted();
     end();
 }
-END_TEST
 
-START_TEST(a_silent_witness_ends_the_lease_before_the_next_failure)
+TEST(a_silent_witness_ends_the_lease_before_the_next_failure, .loops = 4)
 {
     begin_leased(1 + _i / 2);
     w.muted[0][REPLICA] = w.muted[REPLICA][0] = true;
@@ -244,9 +230,8 @@ START_TEST(a_silent_witness_ends_the_lease_before_the_next_failure)
     ck_assert_int_eq(w.orders + w.servers[0].closed_ms, 0);
     end();
 }
-END_TEST
 
-START_TEST(a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one)
+TEST(a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one)
 {
     begin_leased(1);
     struct port saved = w.servers[1].port;
@@ -260,11 +245,10 @@ START_TEST(a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one)
     ck_assert(w.failovers == 1 && !hosts_is_open(&w, 0) && w.servers[1].closed_ms == 0);
     end();
 }
-END_TEST
 
 /* The restart comes shortly before or after the fence's timeout. In the last two rounds, the agent
  * restarts too: before the server, or after it. */
-START_TEST(a_replaced_master_stays_closed_after_a_restart)
+TEST(a_replaced_master_stays_closed_after_a_restart, .loops = 4)
 {
     begin_leased(1);
     hosts_isolate(&w, 0, true);
@@ -282,9 +266,8 @@ START_TEST(a_replaced_master_stays_closed_after_a_restart)
     expect_closed_until_demoted();
     end();
 }
-END_TEST
 
-START_TEST(a_crashed_master_stays_closed_if_only_its_bus_is_cut)
+TEST(a_crashed_master_stays_closed_if_only_its_bus_is_cut, .loops = 2)
 {
     begin_leased(1);
     hosts_kill_server(&w, 0, 1);
@@ -300,9 +283,8 @@ START_TEST(a_crashed_master_stays_closed_if_only_its_bus_is_cut)
     ck_assert(!w.servers[0].is_master && hosts_is_open(&w, 0));
     end();
 }
-END_TEST
 
-START_TEST(a_crashed_master_is_closed_only_if_it_returns_in_a_partition)
+TEST(a_crashed_master_is_closed_only_if_it_returns_in_a_partition, .loops = 2)
 {
     begin_leased(1);
     hosts_kill_server(&w, 0, 1);
@@ -316,9 +298,8 @@ START_TEST(a_crashed_master_is_closed_only_if_it_returns_in_a_partition)
             ck_abort_msg("the port has the wrong state after %d ms", ms);
     end();
 }
-END_TEST
 
-START_TEST(guards_that_stop_during_a_revocation_leave_no_promise_behind)
+TEST(guards_that_stop_during_a_revocation_leave_no_promise_behind)
 {
     begin_leased(1);
     w.hosts[0].stalled_until = w.hosts[REPLICA].stalled_until = w.now + 3000;
@@ -333,9 +314,8 @@ START_TEST(guards_that_stop_during_a_revocation_leave_no_promise_behind)
     ck_assert(w.owners[0] == 0 && hosts_is_open(&w, 0));
     end();
 }
-END_TEST
 
-START_TEST(leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard)
+TEST(leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard)
 {
     hosts_init(&w, 1, (struct hosts_layout){.replicas = 1, .guards = 4});
     int newcomer = w.hosts_n - 1;
@@ -350,34 +330,4 @@ START_TEST(leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard
     hosts_run(&w, 1000);
     ck_assert_int_eq(w.owners[0], REPLICA);
     end();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard leases recovery");
-    TCase *t = tcase_create("recovery");
-    tcase_add_loop_test(t, a_living_agent_never_reopens_a_replaced_master, 0, SITUATIONS);
-    tcase_add_loop_test(t, a_guard_reopens_a_master_that_was_not_replaced, 0, 2);
-    tcase_add_test(t, an_agent_that_restarts_without_its_state_causes_no_failover);
-    tcase_add_test(t, a_witness_names_the_lost_terms_after_all_guards_have_restarted);
-    tcase_add_test(t, a_master_with_an_outside_replica_gets_no_lease);
-    tcase_add_test(t, a_fenced_master_that_answers_shows_what_an_outside_replica_has);
-    tcase_add_test(t, a_master_hands_over_when_all_agents_of_its_shard_are_lost);
-    tcase_add_test(t, a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order);
-    tcase_add_test(t, a_former_master_is_not_promoted_while_its_port_is_closed);
-    tcase_add_test(t, a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over);
-    tcase_add_test(t, a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent);
-    tcase_add_loop_test(t, a_replica_that_does_not_reach_the_voters_gets_no_order, 0, 2);
-    tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_stall_of_its_agent, 0, 2);
-    tcase_add_loop_test(t, a_silent_witness_ends_the_lease_before_the_next_failure, 0, 4);
-    tcase_add_test(t, a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one);
-    tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_restart, 0, 4);
-    tcase_add_loop_test(t, a_crashed_master_stays_closed_if_only_its_bus_is_cut, 0, 2);
-    tcase_add_loop_test(t, a_crashed_master_is_closed_only_if_it_returns_in_a_partition, 0, 2);
-    tcase_add_test(t, guards_that_stop_during_a_revocation_leave_no_promise_behind);
-    tcase_add_test(t, leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard);
-    tcase_add_test(t, a_master_that_has_just_begun_a_migration_does_not_hand_over);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

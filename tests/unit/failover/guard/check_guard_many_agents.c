@@ -30,7 +30,7 @@ static void answer(hs_ix node)
          NULL);
 }
 
-START_TEST(guards_behind_hundreds_of_agents_are_found_and_stay_up)
+TEST(guards_behind_hundreds_of_agents_are_found_and_stay_up)
 {
     static struct hs_guard_actions actions;
     struct hs_guard_state s;
@@ -61,14 +61,4 @@ START_TEST(guards_behind_hundreds_of_agents_are_found_and_stay_up)
     hs_topo_destroy(servers);
     hs_topo_destroy(own);
     hs_free(g);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard_many_agents");
-    TCase *t = tcase_create("discovery");
-    tcase_add_test(t, guards_behind_hundreds_of_agents_are_found_and_stay_up);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -28,17 +28,16 @@ static void join(void)
     w.servers[3].offset -= 50;
 }
 
-START_TEST(a_master_without_slots_is_read_after_the_crash)
+TEST(a_master_without_slots_is_read_after_the_crash, .loops = 2)
 {
     start_with_empty_master(_i, false);
     w.lists = false;
     join();
     expect(HS_GUARD_AHEAD);
 }
-END_TEST
 
 /* The guards have had no time to connect to the newcomer. */
-START_TEST(a_server_that_has_just_entered_the_view_is_awaited)
+TEST(a_server_that_has_just_entered_the_view_is_awaited, .loops = 2)
 {
     world_init(&w, 1, 3, 1, 3);
     w.monitors = _i;
@@ -52,20 +51,18 @@ START_TEST(a_server_that_has_just_entered_the_view_is_awaited)
     ck_assert_int_eq(w.orders, 0);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* The newcomer has left the stream beyond replica 3 (0), or long before (1). */
-START_TEST(a_server_that_was_reset_shows_how_far_it_had_followed)
+TEST(a_server_that_was_reset_shows_how_far_it_had_followed, .loops = 2)
 {
     start_with_empty_master(true, false);
     w.servers[NEWCOMER].former_run = w.servers[0].run;
     w.servers[NEWCOMER].former_offset = _i == 0 ? INT32_MAX : 2;
     expect(_i == 0 ? HS_GUARD_AHEAD : HS_GUARD_FREE);
 }
-END_TEST
 
 /* No report shows the newcomer's link before the master loses its data. */
-START_TEST(a_rescue_promotes_a_better_copy_that_synced_between_two_polls)
+TEST(a_rescue_promotes_a_better_copy_that_synced_between_two_polls)
 {
     start(2);
     world_run(&w, 500);
@@ -79,9 +76,8 @@ START_TEST(a_rescue_promotes_a_better_copy_that_synced_between_two_polls)
     ck_assert(w.servers[7].has_slots);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_master_without_slots_that_has_not_joined_holds_nothing_up)
+TEST(a_master_without_slots_that_has_not_joined_holds_nothing_up, .loops = 2)
 {
     start_with_empty_master(_i, false);
     ck_assert_str_eq(forecast(), "none");
@@ -90,10 +86,9 @@ START_TEST(a_master_without_slots_that_has_not_joined_holds_nothing_up)
     ck_assert_int_eq(w.orders, 1);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* The servers would elect the newcomer, so the master's persistence does not matter. */
-START_TEST(a_master_without_slots_that_refuses_the_guards_causes_a_wait)
+TEST(a_master_without_slots_that_refuses_the_guards_causes_a_wait, .loops = 4)
 {
     start_with_empty_master(_i % 2, true);
     w.servers[0].health.is_volatile = w.servers[3].health.is_volatile = _i / 2;
@@ -101,9 +96,8 @@ START_TEST(a_master_without_slots_that_refuses_the_guards_causes_a_wait)
     ck_assert_str_eq(forecast(), "replica-unread");
     expect(HS_GUARD_UNREAD);
 }
-END_TEST
 
-START_TEST(a_new_replica_that_does_not_answer_may_have_confirmed_any_write)
+TEST(a_new_replica_that_does_not_answer_may_have_confirmed_any_write, .loops = 2)
 {
     start_with_empty_master(_i, false);
     join();
@@ -116,9 +110,8 @@ START_TEST(a_new_replica_that_does_not_answer_may_have_confirmed_any_write)
     world_run(&w, 6000);
     expect(HS_GUARD_UNACCOUNTED);
 }
-END_TEST
 
-START_TEST(a_new_replica_that_refuses_the_guards_is_not_passed_over)
+TEST(a_new_replica_that_refuses_the_guards_is_not_passed_over)
 {
     start_with_empty_master(true, true);
     join();
@@ -129,9 +122,8 @@ START_TEST(a_new_replica_that_refuses_the_guards_is_not_passed_over)
     ck_assert_int_eq(w.orders, 0);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_replica_that_has_just_left_the_shard_may_have_confirmed_any_write)
+TEST(a_replica_that_has_just_left_the_shard_may_have_confirmed_any_write)
 {
     start(2);
     world_run(&w, 500);
@@ -139,9 +131,8 @@ START_TEST(a_replica_that_has_just_left_the_shard_may_have_confirmed_any_write)
     world_move(&w, 6, 1, 50);
     expect(HS_GUARD_UNKNOWN);
 }
-END_TEST
 
-START_TEST(a_server_reports_a_new_replica_that_is_too_slow_to_answer)
+TEST(a_server_reports_a_new_replica_that_is_too_slow_to_answer)
 {
     start(2);
     world_run(&w, 500);
@@ -155,10 +146,9 @@ START_TEST(a_server_reports_a_new_replica_that_is_too_slow_to_answer)
     ck_assert_str_eq(hs_guard_hold_name(w.hold), "replica-unread");
     expect(HS_GUARD_AHEAD);
 }
-END_TEST
 
 /* The newcomer cannot have synced since the master's last report, if the master delays a sync. */
-START_TEST(a_server_that_only_a_voter_knows_causes_a_wait_unless_syncs_are_delayed)
+TEST(a_server_that_only_a_voter_knows_causes_a_wait_unless_syncs_are_delayed, .loops = 4)
 {
     static const struct hs_guard_health masters[] = {
         {0}, {.sync_delay_s = 5, .syncs_at_once = true}, {.sync_delay_s = 1}, {.sync_delay_s = 5}};
@@ -168,19 +158,17 @@ START_TEST(a_server_that_only_a_voter_knows_causes_a_wait_unless_syncs_are_delay
     world_run(&w, 3000);
     expect(_i < 3 ? HS_GUARD_UNREAD : HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_new_replica_of_another_shard_holds_nothing_up)
+TEST(a_new_replica_of_another_shard_holds_nothing_up)
 {
     start(2);
     w.servers[8].master = 1;
     w.servers[8].copied = w.servers[1].run;
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* The asker may not have heard of the newcomer. */
-START_TEST(a_guard_that_knows_a_better_copy_does_not_agree)
+TEST(a_guard_that_knows_a_better_copy_does_not_agree, .loops = 2)
 {
     struct hs_guard_answer a;
     start_with_empty_master(_i, false);
@@ -196,9 +184,8 @@ START_TEST(a_guard_that_knows_a_better_copy_does_not_agree)
     ck_assert_int_eq(a.word, HS_GUARD_WORD_UNSURE);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_master_with_an_outside_replica_is_left_to_the_servers)
+TEST(a_master_with_an_outside_replica_is_left_to_the_servers)
 {
     enum hs_guard_hold for_lost_host;
     start(1);
@@ -213,9 +200,8 @@ START_TEST(a_master_with_an_outside_replica_is_left_to_the_servers)
     ck_assert_int_eq(w.hold, HS_GUARD_UNKNOWN);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(an_outside_replica_blocks_no_rescue)
+TEST(an_outside_replica_blocks_no_rescue)
 {
     start(1);
     w.servers[0].outside_n = 1;
@@ -227,10 +213,9 @@ START_TEST(an_outside_replica_blocks_no_rescue)
     ck_assert_int_eq(w.emptied, -1);
     world_fini(&w);
 }
-END_TEST
 
 /* Only a lost host can return with the memory of such a master. */
-START_TEST(an_outside_replica_delays_nothing_if_a_crash_loses_all_data)
+TEST(an_outside_replica_delays_nothing_if_a_crash_loses_all_data)
 {
     enum hs_guard_hold for_lost_host;
     start(1);
@@ -242,10 +227,9 @@ START_TEST(an_outside_replica_delays_nothing_if_a_crash_loses_all_data)
     ck_assert_int_eq(for_lost_host, HS_GUARD_UNKNOWN);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* The master shows the visitor in one report, or only in its count of syncs. */
-START_TEST(a_replica_must_have_what_a_departed_one_may_have_confirmed)
+TEST(a_replica_must_have_what_a_departed_one_may_have_confirmed, .loops = 4)
 {
     bool is_behind = _i % 2;
     start(1);
@@ -256,31 +240,4 @@ START_TEST(a_replica_must_have_what_a_departed_one_may_have_confirmed)
     w.servers[3].offset -= is_behind ? 700 : 0;
     world_run(&w, 600);
     expect(is_behind ? HS_GUARD_UNACCOUNTED : HS_GUARD_FREE);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard newcomers");
-    TCase *t = tcase_create("newcomers");
-    tcase_add_loop_test(t, a_master_without_slots_is_read_after_the_crash, 0, 2);
-    tcase_add_loop_test(t, a_server_that_has_just_entered_the_view_is_awaited, 0, 2);
-    tcase_add_loop_test(t, a_server_that_was_reset_shows_how_far_it_had_followed, 0, 2);
-    tcase_add_test(t, a_rescue_promotes_a_better_copy_that_synced_between_two_polls);
-    tcase_add_loop_test(t, a_master_without_slots_that_has_not_joined_holds_nothing_up, 0, 2);
-    tcase_add_loop_test(t, a_master_without_slots_that_refuses_the_guards_causes_a_wait, 0, 4);
-    tcase_add_loop_test(t, a_new_replica_that_does_not_answer_may_have_confirmed_any_write, 0, 2);
-    tcase_add_test(t, a_new_replica_that_refuses_the_guards_is_not_passed_over);
-    tcase_add_test(t, a_replica_that_has_just_left_the_shard_may_have_confirmed_any_write);
-    tcase_add_test(t, a_server_reports_a_new_replica_that_is_too_slow_to_answer);
-    tcase_add_test(t, a_master_with_an_outside_replica_is_left_to_the_servers);
-    tcase_add_test(t, an_outside_replica_blocks_no_rescue);
-    tcase_add_test(t, an_outside_replica_delays_nothing_if_a_crash_loses_all_data);
-    tcase_add_loop_test(t, a_replica_must_have_what_a_departed_one_may_have_confirmed, 0, 4);
-    tcase_add_loop_test(t, a_server_that_only_a_voter_knows_causes_a_wait_unless_syncs_are_delayed,
-                        0, 4);
-    tcase_add_test(t, a_new_replica_of_another_shard_holds_nothing_up);
-    tcase_add_loop_test(t, a_guard_that_knows_a_better_copy_does_not_agree, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -20,31 +20,28 @@ static int held(uint64_t seed, int replicas)
 }
 
 /* Two of three see its replica win before they hear of it from the one that told it. */
-START_TEST(what_another_guard_has_done_is_no_hindrance)
+TEST(what_another_guard_has_done_is_no_hindrance)
 {
     for (uint64_t seed = 1; seed <= 200; seed++)
         ck_assert_msg(held(seed, 1) == 0, "seed %d: %d guards complain", (int)seed, w.held);
 }
-END_TEST
 
 /* Its ports refuse after it was replaced, too, and the view may be behind. */
-START_TEST(each_guard_says_once_that_a_master_is_dead)
+TEST(each_guard_says_once_that_a_master_is_dead)
 {
     for (uint64_t seed = 1; seed <= 200; seed++) {
         held(seed, 1);
         ck_assert_msg(w.died >= 2 && w.died <= 3, "seed %d: told %d times", (int)seed, w.died);
     }
 }
-END_TEST
 
-START_TEST(each_guard_says_once_why_nothing_can_be_done)
+TEST(each_guard_says_once_why_nothing_can_be_done)
 {
     ck_assert_int_eq(held(1, 0), 3);
 }
-END_TEST
 
 /* Who does nothing does not keep the others from finding the same. */
-START_TEST(observers_do_not_hinder_each_other)
+TEST(observers_do_not_hinder_each_other)
 {
     static struct hs_guard_actions actions;
     struct hs_guard_event conf = {.type = HS_GUARD_EV_CONF, .conf = &w.conf};
@@ -61,10 +58,9 @@ START_TEST(observers_do_not_hinder_each_other)
         world_fini(&w);
     }
 }
-END_TEST
 
 /* Seconds of a pause of ten that two guards know, and one was restarted with. */
-START_TEST(a_pause_that_outlived_a_restart_ends_with_that_of_the_others)
+TEST(a_pause_that_outlived_a_restart_ends_with_that_of_the_others)
 {
     static const int64_t saved_ms[] = {0, 9000, INT64_MAX / 2}; /* by clocks that jumped, or not */
     static struct hs_guard_actions actions;
@@ -91,23 +87,4 @@ START_TEST(a_pause_that_outlived_a_restart_ends_with_that_of_the_others)
         }
         world_fini(&w);
     }
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("guard notes");
-    TCase *t = tcase_create("notes");
-    tcase_add_test(t, what_another_guard_has_done_is_no_hindrance);
-    tcase_add_test(t, each_guard_says_once_that_a_master_is_dead);
-    tcase_add_test(t, each_guard_says_once_why_nothing_can_be_done);
-    tcase_add_test(t, observers_do_not_hinder_each_other);
-    tcase_add_test(t, a_pause_that_outlived_a_restart_ends_with_that_of_the_others);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

@@ -33,7 +33,7 @@ static void begin(void)
     world_run(&w, 5000);
 }
 
-START_TEST(a_pause_and_its_end_reach_all_guards)
+TEST(a_pause_and_its_end_reach_all_guards)
 {
     begin();
     order(0, 600);
@@ -44,10 +44,9 @@ START_TEST(a_pause_and_its_end_reach_all_guards)
     ck_all(false);
     world_fini(&w);
 }
-END_TEST
 
 /* The others were given more orders meanwhile, but none since. */
-START_TEST(a_guard_that_was_cut_off_keeps_the_last_word_it_was_given)
+TEST(a_guard_that_was_cut_off_keeps_the_last_word_it_was_given)
 {
     begin();
     w.guards[0].cut = true;
@@ -63,9 +62,8 @@ START_TEST(a_guard_that_was_cut_off_keeps_the_last_word_it_was_given)
     ck_all(true);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(an_older_word_gives_way_to_what_the_others_were_told_since)
+TEST(an_older_word_gives_way_to_what_the_others_were_told_since)
 {
     begin();
     w.guards[0].cut = true;
@@ -81,10 +79,9 @@ START_TEST(an_older_word_gives_way_to_what_the_others_were_told_since)
     ck_all(false);
     world_fini(&w);
 }
-END_TEST
 
 /* A guard whose clock is slow has heard the word before, and its own comes after that. */
-START_TEST(a_slow_clock_makes_no_word_older_than_what_it_answers)
+TEST(a_slow_clock_makes_no_word_older_than_what_it_answers)
 {
     begin();
     order(0, 600);
@@ -95,7 +92,6 @@ START_TEST(a_slow_clock_makes_no_word_older_than_what_it_answers)
     ck_all(false);
     world_fini(&w);
 }
-END_TEST
 
 static struct hs_guard_pause pause_of(int guard)
 {
@@ -112,7 +108,7 @@ static void restart_with(int guard, struct hs_guard_pause saved)
 }
 
 /* A guard whose file lacks the boot's clock says so after a boot with a clock that is ahead. */
-START_TEST(a_guard_that_thinks_the_pause_over_ends_it_nowhere_else)
+TEST(a_guard_that_thinks_the_pause_over_ends_it_nowhere_else)
 {
     begin();
     order(0, 600);
@@ -124,10 +120,9 @@ START_TEST(a_guard_that_thinks_the_pause_over_ends_it_nowhere_else)
     ck_assert(is_paused(0) && is_paused(1));
     world_fini(&w);
 }
-END_TEST
 
 /* One guard at a time reboots, with or without its file. Its downtime is unknown to it. */
-START_TEST(random_reboots_and_lost_files_neither_end_nor_revive_a_pause)
+TEST(random_reboots_and_lost_files_neither_end_nor_revive_a_pause, .loops = 10)
 {
     struct hs_prng r;
     hs_prng_seed(&r, (uint64_t)_i);
@@ -149,24 +144,4 @@ START_TEST(random_reboots_and_lost_files_neither_end_nor_revive_a_pause)
             ck_all(w.now < end);
     }
     world_fini(&w);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("guard pause");
-    TCase *t = tcase_create("pause");
-    tcase_add_test(t, a_pause_and_its_end_reach_all_guards);
-    tcase_add_test(t, a_guard_that_was_cut_off_keeps_the_last_word_it_was_given);
-    tcase_add_test(t, an_older_word_gives_way_to_what_the_others_were_told_since);
-    tcase_add_test(t, a_slow_clock_makes_no_word_older_than_what_it_answers);
-    tcase_add_test(t, a_guard_that_thinks_the_pause_over_ends_it_nowhere_else);
-    tcase_add_loop_test(t, random_reboots_and_lost_files_neither_end_nor_revive_a_pause, 0, 10);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

@@ -4,16 +4,15 @@
 
 /* ---- the replica has the data ---- */
 
-START_TEST(a_replica_that_flushed_for_a_full_sync_is_not_promoted)
+TEST(a_replica_that_flushed_for_a_full_sync_is_not_promoted, .loops = 2)
 {
     start(1);
     w.servers[3].hides_flush = _i;
     world_kill_syncing(&w, 3);
     expect(HS_GUARD_NO_DATA);
 }
-END_TEST
 
-START_TEST(a_shard_whose_last_key_was_deleted_fails_over)
+TEST(a_shard_whose_last_key_was_deleted_fails_over)
 {
     start(1);
     w.servers[0].keys = w.servers[3].keys = 1;
@@ -21,16 +20,14 @@ START_TEST(a_shard_whose_last_key_was_deleted_fails_over)
     w.servers[0].keys = w.servers[3].keys = 0;
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_replica_that_cannot_be_promoted_must_not_be_ahead)
+TEST(a_replica_that_cannot_be_promoted_must_not_be_ahead, .loops = 2)
 {
     start(2);
     w.servers[3].settings.no_failover = true;
     w.servers[3].offset += _i;
     expect(_i ? HS_GUARD_AHEAD : HS_GUARD_FREE);
 }
-END_TEST
 
 enum { DIES, RESTARTS, STALLS, IS_UNPLUGGED, ABSENCES };
 
@@ -44,25 +41,23 @@ static void leave(int replica, int how)
     w.servers[replica].unplugged = how == IS_UNPLUGGED;
 }
 
-START_TEST(a_replica_that_leaves_with_its_master_may_have_confirmed_more)
+TEST(a_replica_that_leaves_with_its_master_may_have_confirmed_more, .loops = ABSENCES)
 {
     start(2);
     leave(3, _i);
     expect(HS_GUARD_UNACCOUNTED);
 }
-END_TEST
 
-START_TEST(a_replica_that_left_earlier_holds_nothing_up)
+TEST(a_replica_that_left_earlier_holds_nothing_up, .loops = ABSENCES)
 {
     start(2);
     leave(3, _i);
     world_run(&w, 4500);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* The guards' next regular attempt to connect would come too late. */
-START_TEST(a_replica_that_returned_a_moment_ago_is_asked)
+TEST(a_replica_that_returned_a_moment_ago_is_asked)
 {
     start(2);
     world_kill(&w, 3);
@@ -73,10 +68,9 @@ START_TEST(a_replica_that_returned_a_moment_ago_is_asked)
     world_run(&w, 1);
     expect(HS_GUARD_AHEAD);
 }
-END_TEST
 
 /* The view still lists replica 4 under its former master. */
-START_TEST(a_replica_that_has_just_moved_in_may_be_ahead)
+TEST(a_replica_that_has_just_moved_in_may_be_ahead)
 {
     start(1);
     w.servers[4].master = 0;
@@ -84,17 +78,15 @@ START_TEST(a_replica_that_has_just_moved_in_may_be_ahead)
     w.servers[4].offset += 1;
     expect(HS_GUARD_AHEAD);
 }
-END_TEST
 
 /* The master still gets its acknowledgements. */
-START_TEST(a_replica_that_only_guards_cannot_reach_may_have_confirmed_more)
+TEST(a_replica_that_only_guards_cannot_reach_may_have_confirmed_more)
 {
     start(2);
     w.servers[3].rejects = true;
     world_run(&w, 10000);
     expect(HS_GUARD_UNACCOUNTED);
 }
-END_TEST
 
 /* ---- the replica can stand in ---- */
 
@@ -123,7 +115,7 @@ static const struct {
     {{.memory = 60, .memory_max = 100, .policy = 1, .evicted_n = 1}, LRU(101, 100), false},
 };
 
-START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)
+TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did, .loops = ROWS(limits))
 {
     start(1);
     w.servers[0].health = limits[_i].master;
@@ -132,7 +124,6 @@ START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)
     world_run(&w, 3000);
     expect(limits[_i].fits ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
 }
-END_TEST
 
 static const struct {
     struct hs_guard_health master, replica;
@@ -143,7 +134,7 @@ static const struct {
     {LRU(1, 100), LRU(1, 200), false},  {LRU(1, 100), KEEP(1, 0), false},
 };
 
-START_TEST(another_memory_limit_that_is_far_off_costs_a_wait)
+TEST(another_memory_limit_that_is_far_off_costs_a_wait, .loops = ROWS(rooms))
 {
     start(1);
     w.servers[0].health = rooms[_i].master;
@@ -151,7 +142,6 @@ START_TEST(another_memory_limit_that_is_far_off_costs_a_wait)
     world_run(&w, 3000);
     expect(rooms[_i].fits ? HS_GUARD_FREE : HS_GUARD_DIFFERS);
 }
-END_TEST
 
 static const struct {
     struct hs_guard_health master, replica;
@@ -164,7 +154,7 @@ static const struct {
     {{.is_volatile = true}, {.has_aof = true}, HS_GUARD_FREE},
 };
 
-START_TEST(a_replica_must_persist_its_data_as_its_master_did)
+TEST(a_replica_must_persist_its_data_as_its_master_did, .loops = ROWS(disks))
 {
     start(1);
     w.servers[0].health = disks[_i].master;
@@ -172,19 +162,17 @@ START_TEST(a_replica_must_persist_its_data_as_its_master_did)
     world_run(&w, 3000);
     expect(disks[_i].why);
 }
-END_TEST
 
 /* ---- the election will be won ---- */
 
-START_TEST(a_busy_master_is_no_voter)
+TEST(a_busy_master_is_no_voter)
 {
     start(1);
     w.servers[1].is_busy = true;
     expect(HS_GUARD_NO_VOTERS);
 }
-END_TEST
 
-START_TEST(a_restarted_master_is_no_voter_until_its_start_delay_has_ended)
+TEST(a_restarted_master_is_no_voter_until_its_start_delay_has_ended, .loops = 10)
 {
     start(1);
     world_kill(&w, 0);
@@ -195,27 +183,24 @@ START_TEST(a_restarted_master_is_no_voter_until_its_start_delay_has_ended)
     ck_assert_int_eq(w.replaced, 1);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_failed_save_of_a_voter_costs_a_wait)
+TEST(a_failed_save_of_a_voter_costs_a_wait)
 {
     start(1);
     w.servers[1].health.has_disk_error = true;
     expect(HS_GUARD_VOTER_DISK);
 }
-END_TEST
 
-START_TEST(a_replica_is_told_when_its_links_to_the_voters_work)
+TEST(a_replica_is_told_when_its_links_to_the_voters_work, .loops = 2)
 {
     start(1);
     w.servers[3].cut_since = w.now - WORLD_PING_MS;
     w.servers[3].cut_until = w.now + (_i ? 60000 : 1000);
     expect(_i ? HS_GUARD_NO_ROUTE : HS_GUARD_FREE);
 }
-END_TEST
 
 /* Without CLUSTER NODES, only time shows that the voters know. */
-START_TEST(after_a_second_crash_the_last_replica_waits_until_the_voters_know_it)
+TEST(after_a_second_crash_the_last_replica_waits_until_the_voters_know_it, .loops = 2)
 {
     start(2);
     w.lists = _i;
@@ -229,10 +214,9 @@ START_TEST(after_a_second_crash_the_last_replica_waits_until_the_voters_know_it)
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
 }
-END_TEST
 
 /* The guards see both switchovers and restart (0), or are down meanwhile (1). */
-START_TEST(restarted_guards_know_of_recent_elections)
+TEST(restarted_guards_know_of_recent_elections, .loops = 2)
 {
     start(1);
     for (int i = 0; i < 3; i++)
@@ -246,9 +230,8 @@ START_TEST(restarted_guards_know_of_recent_elections)
     world_run(&w, 15000);
     expect(_i ? HS_GUARD_BARRED : HS_GUARD_BLOCKED);
 }
-END_TEST
 
-START_TEST(new_guards_bar_a_replica_that_has_been_a_master)
+TEST(new_guards_bar_a_replica_that_has_been_a_master, .loops = 3)
 {
     start(1);
     w.servers[3].health.partial_syncs_n = _i > 0;
@@ -257,9 +240,8 @@ START_TEST(new_guards_bar_a_replica_that_has_been_a_master)
     world_run(&w, _i == 2 ? 5 * WORLD_TIMEOUT_MS : 5000);
     expect(_i == 1 ? HS_GUARD_BARRED : HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers)
+TEST(a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers)
 {
     start(1);
     w.conf.node_timeout_ms = 10 * WORLD_TIMEOUT_MS;
@@ -274,9 +256,8 @@ START_TEST(a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers)
     ck_assert_int_eq(hs_guard_forecast(w.guards[0].g, 3).hold, HS_GUARD_FREE);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_lost_election_is_repeated_when_the_servers_have_marked_the_master)
+TEST(a_lost_election_is_repeated_when_the_servers_have_marked_the_master)
 {
     start(1);
     w.valkey = true;
@@ -292,11 +273,10 @@ START_TEST(a_lost_election_is_repeated_when_the_servers_have_marked_the_master)
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
 }
-END_TEST
 
 /* ---- no operation is under way ---- */
 
-START_TEST(a_migration_holds_unless_the_replica_knows_of_it)
+TEST(a_migration_holds_unless_the_replica_knows_of_it, .loops = 2)
 {
     start(1);
     w.valkey = _i;
@@ -304,10 +284,9 @@ START_TEST(a_migration_holds_unless_the_replica_knows_of_it)
     world_run(&w, 3000);
     expect(_i ? HS_GUARD_FREE : HS_GUARD_MIGRATING);
 }
-END_TEST
 
 /* The replica lags by 1.9 s, which is acceptable unless keys may have moved meanwhile. */
-START_TEST(after_a_migration_the_replica_needs_the_last_offset_of_its_master)
+TEST(after_a_migration_the_replica_needs_the_last_offset_of_its_master, .loops = 3)
 {
     start(1);
     w.valkey = true;
@@ -318,40 +297,4 @@ START_TEST(after_a_migration_the_replica_needs_the_last_offset_of_its_master)
     w.servers[3].offset -= 1900;
     world_run(&w, _i == 2 ? 9000 : 2000);
     expect(_i == 1 ? HS_GUARD_BEHIND : HS_GUARD_FREE);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard proofs");
-    TCase *t = tcase_create("proofs");
-    tcase_add_loop_test(t, near_its_memory_limit_a_replica_must_behave_as_its_master_did, 0,
-                        sizeof(limits) / sizeof(limits[0]));
-    tcase_add_loop_test(t, a_replica_that_flushed_for_a_full_sync_is_not_promoted, 0, 2);
-    tcase_add_test(t, a_shard_whose_last_key_was_deleted_fails_over);
-    tcase_add_loop_test(t, a_replica_that_cannot_be_promoted_must_not_be_ahead, 0, 2);
-    tcase_add_loop_test(t, a_replica_that_leaves_with_its_master_may_have_confirmed_more, 0,
-                        ABSENCES);
-    tcase_add_loop_test(t, a_replica_that_left_earlier_holds_nothing_up, 0, ABSENCES);
-    tcase_add_test(t, a_replica_that_only_guards_cannot_reach_may_have_confirmed_more);
-    tcase_add_loop_test(t, a_replica_must_persist_its_data_as_its_master_did, 0,
-                        sizeof(disks) / sizeof(disks[0]));
-    tcase_add_test(t, a_busy_master_is_no_voter);
-    tcase_add_loop_test(t, a_restarted_master_is_no_voter_until_its_start_delay_has_ended, 0, 10);
-    tcase_add_test(t, a_failed_save_of_a_voter_costs_a_wait);
-    tcase_add_loop_test(t, a_replica_is_told_when_its_links_to_the_voters_work, 0, 2);
-    tcase_add_loop_test(t, after_a_second_crash_the_last_replica_waits_until_the_voters_know_it, 0,
-                        2);
-    tcase_add_loop_test(t, restarted_guards_know_of_recent_elections, 0, 2);
-    tcase_add_test(t, a_lost_election_is_repeated_when_the_servers_have_marked_the_master);
-    tcase_add_loop_test(t, a_migration_holds_unless_the_replica_knows_of_it, 0, 2);
-    tcase_add_test(t, a_replica_that_returned_a_moment_ago_is_asked);
-    tcase_add_loop_test(t, another_memory_limit_that_is_far_off_costs_a_wait, 0,
-                        sizeof(rooms) / sizeof(rooms[0]));
-    tcase_add_test(t, a_replica_that_has_just_moved_in_may_be_ahead);
-    tcase_add_test(t, a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers);
-    tcase_add_loop_test(t, new_guards_bar_a_replica_that_has_been_a_master, 0, 3);
-    tcase_add_loop_test(t, after_a_migration_the_replica_needs_the_last_offset_of_its_master, 0, 3);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -93,15 +93,14 @@ static const char *forecast(hs_ix master)
     return hs_guard_hold_name(hs_guard_forecast(w.guards[0].g, master).hold);
 }
 
-START_TEST(a_crash_has_the_outcome_of_the_forecast)
+TEST(a_crash_has_the_outcome_of_the_forecast, .loops = PAIRS)
 {
     start_pair(_i, false);
     ck_assert_str_eq(forecast(0), hs_guard_hold_name(pairs[_i].why));
     expect(pairs[_i].why);
 }
-END_TEST
 
-START_TEST(nobody_waits_for_a_lost_host_or_a_master_without_persistence)
+TEST(nobody_waits_for_a_lost_host_or_a_master_without_persistence, .loops = PAIRS)
 {
     enum hs_guard_hold why = pairs[_i].why, for_lost_host;
     why = hs_guard_reason(why)->outcome == HS_GUARD_WAIT ? HS_GUARD_FREE : why;
@@ -112,9 +111,8 @@ START_TEST(nobody_waits_for_a_lost_host_or_a_master_without_persistence)
     start_pair(_i, true);
     expect(why);
 }
-END_TEST
 
-START_TEST(a_master_that_returns_in_time_keeps_its_role)
+TEST(a_master_that_returns_in_time_keeps_its_role, .loops = PAIRS)
 {
     start_pair(_i, false);
     world_restart(&w, 0, 4500, true);
@@ -122,18 +120,16 @@ START_TEST(a_master_that_returns_in_time_keeps_its_role)
     ck_assert_int_eq(w.orders, pairs[_i].why == HS_GUARD_FREE);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(no_difference_blocks_a_rescue_of_many_keys)
+TEST(no_difference_blocks_a_rescue_of_many_keys, .loops = PAIRS)
 {
     start_pair(_i, false);
     w.servers[0].snapshot_keys = w.servers[0].health.has_aof ? 400 : 600;
     world_restart(&w, 0, 300, false);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(overwritten_values_are_worth_a_rescue_unless_it_loses_keys)
+TEST(overwritten_values_are_worth_a_rescue_unless_it_loses_keys, .loops = 3)
 {
     static const enum hs_guard_hold holds[] = {HS_GUARD_FREE, HS_GUARD_NO_ROOM, HS_GUARD_NO_MEMORY};
     start(1);
@@ -146,18 +142,16 @@ START_TEST(overwritten_values_are_worth_a_rescue_unless_it_loses_keys)
     world_restart(&w, 0, 300, false);
     expect(holds[_i]);
 }
-END_TEST
 
-START_TEST(an_awaited_master_does_not_bring_deleted_keys_back)
+TEST(an_awaited_master_does_not_bring_deleted_keys_back)
 {
     start_pair(1, false);
     w.servers[0].snapshot_keys = w.servers[0].keys + 10;
     world_restart(&w, 0, 300, false);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica)
+TEST(a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica, .loops = 4)
 {
     start(1);
     w.servers[3].settings.only_master_deletes = _i % 2;
@@ -166,9 +160,8 @@ START_TEST(a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica)
     w.servers[3].offset += 50;
     expect(_i % 2 ? HS_GUARD_FREE : _i / 2 ? HS_GUARD_DIFFERS : HS_GUARD_NO_DATA);
 }
-END_TEST
 
-START_TEST(an_identical_replica_is_preferred)
+TEST(an_identical_replica_is_preferred, .loops = 4)
 {
     start(2);
     w.servers[0].health.is_volatile = _i / 2;
@@ -179,7 +172,6 @@ START_TEST(an_identical_replica_is_preferred)
     ck_assert_int_eq(world_owner(&w, 0), _i % 2 ? 3 : 6);
     world_fini(&w);
 }
-END_TEST
 
 /* The guard then adopts no proof from another guard. */
 static void refuse_proofs(int guard)
@@ -190,7 +182,7 @@ static void refuse_proofs(int guard)
 }
 
 /* After CONFIG RESETSTAT, a new guard sees no trace of the failed command. */
-START_TEST(any_guard_that_saw_a_divergence_stops_the_new_guards)
+TEST(any_guard_that_saw_a_divergence_stops_the_new_guards, .loops = 3)
 {
     start(1);
     w.servers[3].health.rejections.n = w.servers[3].health.rejections.writes_n = 1;
@@ -209,10 +201,9 @@ START_TEST(any_guard_that_saw_a_divergence_stops_the_new_guards)
     ck_assert_int_eq(w.orders, 0);
     world_fini(&w);
 }
-END_TEST
 
 /* Redis 7.0 lists the rules of two equal users in different orders. */
-START_TEST(the_order_of_acl_rules_counts_if_the_server_keeps_it)
+TEST(the_order_of_acl_rules_counts_if_the_server_keeps_it, .loops = 2)
 {
     start(1);
     w.valkey = _i;
@@ -220,10 +211,9 @@ START_TEST(the_order_of_acl_rules_counts_if_the_server_keeps_it)
     world_run(&w, 3000);
     expect(_i ? HS_GUARD_DIFFERS : HS_GUARD_FREE);
 }
-END_TEST
 
 /* The simulated stream grows by one byte per millisecond. */
-START_TEST(growth_and_flushes_are_no_divergence)
+TEST(growth_and_flushes_are_no_divergence)
 {
     start(1);
     for (int i = 1; i < 5000; i++) {
@@ -233,9 +223,8 @@ START_TEST(growth_and_flushes_are_no_divergence)
     }
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_milder_reason_does_not_hide_a_hopeless_election)
+TEST(a_milder_reason_does_not_hide_a_hopeless_election, .loops = PAIRS)
 {
     start_pair(_i, false);
     w.servers[3].cut_until = w.now + 60000;
@@ -243,18 +232,16 @@ START_TEST(a_milder_reason_does_not_hide_a_hopeless_election)
     ck_assert_str_eq(forecast(0), "replica-cut-off");
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_saving_child_does_not_hide_the_crash)
+TEST(a_saving_child_does_not_hide_the_crash)
 {
     start(1);
     w.servers[0].closes_in_order = true;
     world_kill_saving(&w, 0, 30000, true);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_write_that_was_rejected_before_the_guards_started_counts)
+TEST(a_write_that_was_rejected_before_the_guards_started_counts)
 {
     start(1);
     w.servers[3].health.rejections.n = w.servers[3].health.rejections.writes_n = 1;
@@ -263,9 +250,8 @@ START_TEST(a_write_that_was_rejected_before_the_guards_started_counts)
     world_run(&w, 5000);
     expect(HS_GUARD_DIVERGED);
 }
-END_TEST
 
-START_TEST(a_replica_must_have_what_an_unknown_replica_may_have_confirmed)
+TEST(a_replica_must_have_what_an_unknown_replica_may_have_confirmed)
 {
     start(1);
     w.servers[0].outside_n = 1;
@@ -277,38 +263,12 @@ START_TEST(a_replica_must_have_what_an_unknown_replica_may_have_confirmed)
     ck_assert_int_eq(w.orders, 0);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_stalled_replica_does_not_hide_an_unknown_one)
+TEST(a_stalled_replica_does_not_hide_an_unknown_one, .loops = 2)
 {
     start(1);
     w.servers[0].outside_n = (uint32_t)_i;
     w.servers[3].paused = w.now + 5000;
     world_run(&w, 4990);
     expect(_i ? HS_GUARD_UNKNOWN : HS_GUARD_FREE);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard outcomes");
-    TCase *t = tcase_create("outcomes");
-    tcase_add_loop_test(t, a_crash_has_the_outcome_of_the_forecast, 0, PAIRS);
-    tcase_add_loop_test(t, nobody_waits_for_a_lost_host_or_a_master_without_persistence, 0, PAIRS);
-    tcase_add_loop_test(t, a_master_that_returns_in_time_keeps_its_role, 0, PAIRS);
-    tcase_add_loop_test(t, no_difference_blocks_a_rescue_of_many_keys, 0, PAIRS);
-    tcase_add_loop_test(t, overwritten_values_are_worth_a_rescue_unless_it_loses_keys, 0, 3);
-    tcase_add_test(t, an_awaited_master_does_not_bring_deleted_keys_back);
-    tcase_add_loop_test(t, a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica, 0, 4);
-    tcase_add_loop_test(t, an_identical_replica_is_preferred, 0, 4);
-    tcase_add_loop_test(t, any_guard_that_saw_a_divergence_stops_the_new_guards, 0, 3);
-    tcase_add_loop_test(t, the_order_of_acl_rules_counts_if_the_server_keeps_it, 0, 2);
-    tcase_add_test(t, growth_and_flushes_are_no_divergence);
-    tcase_add_loop_test(t, a_milder_reason_does_not_hide_a_hopeless_election, 0, PAIRS);
-    tcase_add_test(t, a_saving_child_does_not_hide_the_crash);
-    tcase_add_test(t, a_write_that_was_rejected_before_the_guards_started_counts);
-    tcase_add_test(t, a_replica_must_have_what_an_unknown_replica_may_have_confirmed);
-    tcase_add_loop_test(t, a_stalled_replica_does_not_hide_an_unknown_one, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

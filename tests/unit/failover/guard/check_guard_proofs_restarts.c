@@ -2,7 +2,7 @@
 /* test: group=compute jobs=quick,asan-nightly */
 #include "proofs_fixture.h"
 
-START_TEST(an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_keys)
+TEST(an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_keys, .loops = 2)
 {
     start(1);
     w.servers[3].health = (struct hs_guard_health)KEEP(200, 100);
@@ -10,7 +10,6 @@ START_TEST(an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_key
     world_restart(&w, 0, 300, false);
     expect(_i ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
 }
-END_TEST
 
 static void start_with_grace(int replicas_n, uint32_t grace_ms)
 {
@@ -21,7 +20,7 @@ static void start_with_grace(int replicas_n, uint32_t grace_ms)
     world_run(&w, 5000);
 }
 
-START_TEST(a_rescue_prefers_the_replica_that_can_stand_in)
+TEST(a_rescue_prefers_the_replica_that_can_stand_in, .loops = 2)
 {
     start_with_grace(2, 4000);
     w.servers[_i ? 6 : 3].health = (struct hs_guard_health)KEEP(200, 100);
@@ -31,10 +30,9 @@ START_TEST(a_rescue_prefers_the_replica_that_can_stand_in)
     ck_assert_int_eq(world_owner(&w, 0), _i ? 3 : 6);
     world_fini(&w);
 }
-END_TEST
 
 /* Replica 3 has missed deletions. The other replica (0) or the master's AOF (1) shows that. */
-START_TEST(more_keys_on_a_lagging_replica_are_no_loss)
+TEST(more_keys_on_a_lagging_replica_are_no_loss, .loops = 2)
 {
     start_with_grace(2 - _i, 4000);
     w.servers[0].health.has_aof = w.servers[3].health.has_aof = _i == 1;
@@ -49,9 +47,8 @@ START_TEST(more_keys_on_a_lagging_replica_are_no_loss)
     ck_assert_int_eq(w.orders, 0);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_master_whose_aof_lacks_most_keys_is_replaced)
+TEST(a_master_whose_aof_lacks_most_keys_is_replaced, .loops = 2)
 {
     start_with_grace(1, 4000);
     w.servers[0].health.has_aof = w.servers[3].health.has_aof = true;
@@ -60,10 +57,9 @@ START_TEST(a_master_whose_aof_lacks_most_keys_is_replaced)
     world_restart(&w, 0, 300, false);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* The file lacks no key. The replica may be 2.5 s behind, and the master may crash twice. */
-START_TEST(an_aof_gives_way_unless_it_is_synced_always_or_the_replica_lags)
+TEST(an_aof_gives_way_unless_it_is_synced_always_or_the_replica_lags, .loops = 8)
 {
     bool syncs_always = _i & 1, lags = _i & 2, crashes_twice = _i & 4;
     start_with_grace(1, 4000);
@@ -82,10 +78,9 @@ START_TEST(an_aof_gives_way_unless_it_is_synced_always_or_the_replica_lags)
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
 }
-END_TEST
 
 /* The snapshot has more keys than the replica. It is the old process's own, or a foreign backup. */
-START_TEST(a_rescue_keeps_the_deletions_since_the_masters_own_snapshot)
+TEST(a_rescue_keeps_the_deletions_since_the_masters_own_snapshot, .loops = 2)
 {
     struct server *master = &w.servers[0];
     start_with_grace(1, 4000);
@@ -98,9 +93,8 @@ START_TEST(a_rescue_keeps_the_deletions_since_the_masters_own_snapshot)
     ck_assert_int_eq(w.replaced, _i);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_rescue_breaks_a_migration_only_with_a_fit_replica)
+TEST(a_rescue_breaks_a_migration_only_with_a_fit_replica, .loops = 2)
 {
     start(1);
     w.servers[0].is_migrating = true;
@@ -109,11 +103,10 @@ START_TEST(a_rescue_breaks_a_migration_only_with_a_fit_replica)
     world_restart(&w, 0, 300, false);
     expect(_i ? HS_GUARD_MIGRATING : HS_GUARD_FREE);
 }
-END_TEST
 
 enum { RETURNS, RETURNS_EMPTY, STAYS_AWAY, IS_VOLATILE, GRACE_CASES };
 
-START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
+TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data, .loops = GRACE_CASES)
 {
     static const int64_t ordered_after_ms[GRACE_CASES] = {0, 1000, 4000, 0};
     start_with_grace(1, 4000);
@@ -127,11 +120,10 @@ START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
 }
-END_TEST
 
 /* The other node's ports may pass for the master's (1), and the replica may have copied it (2).
  * While that node loads, its INFO passes for the master's too (3). */
-START_TEST(another_node_at_the_address_ends_the_grace)
+TEST(another_node_at_the_address_ends_the_grace, .loops = 4)
 {
     start_with_grace(1, 10000);
     world_kill(&w, 0);
@@ -154,9 +146,8 @@ START_TEST(another_node_at_the_address_ends_the_grace)
     w.servers[0].is_displaced = true;
     expect(_i == 2 ? HS_GUARD_NO_DATA : HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(another_node_at_the_address_of_a_running_master_proves_nothing)
+TEST(another_node_at_the_address_of_a_running_master_proves_nothing)
 {
     start(1);
     w.servers[0].rejects = w.servers[0].is_displaced = true;
@@ -164,9 +155,8 @@ START_TEST(another_node_at_the_address_of_a_running_master_proves_nothing)
     ck_assert_int_eq(w.died, 0);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(each_reason_of_a_hold_is_reported_once)
+TEST(each_reason_of_a_hold_is_reported_once)
 {
     start(1);
     w.servers[0].is_migrating = true;
@@ -179,12 +169,11 @@ START_TEST(each_reason_of_a_hold_is_reported_once)
     ck_assert_int_eq(w.held, 2 * 3);
     world_fini(&w);
 }
-END_TEST
 
 enum { FALLS_BACK, KEEPS_ALL, HAD_DELETED_ALL, FALLS_BACK_LATER, SUCCESSOR_CASES };
 
 /* The old master is back with its data and waits for a full sync when its successor restarts. */
-START_TEST(a_predecessor_saves_the_data_that_its_successor_lost)
+TEST(a_predecessor_saves_the_data_that_its_successor_lost, .loops = SUCCESSOR_CASES)
 {
     start(1);
     world_kill(&w, 0);
@@ -201,9 +190,8 @@ START_TEST(a_predecessor_saves_the_data_that_its_successor_lost)
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(one_guard_without_a_grace_does_not_cancel_it)
+TEST(one_guard_without_a_grace_does_not_cancel_it, .loops = 3)
 {
     start(1);
     w.conf.restart_grace_ms = 4000;
@@ -216,9 +204,8 @@ START_TEST(one_guard_without_a_grace_does_not_cancel_it)
     ck_assert_int_eq(w.orders, 0);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_survivor_that_nobody_will_promote_is_named)
+TEST(a_survivor_that_nobody_will_promote_is_named, .loops = 2)
 {
     start(1);
     w.servers[3].synced = _i;
@@ -231,10 +218,9 @@ START_TEST(a_survivor_that_nobody_will_promote_is_named)
     ck_assert_int_eq(w.stranded, _i ? 0 : 3);
     world_fini(&w);
 }
-END_TEST
 
 /* Replica 6 stopped later than replica 3, and has applied deletions (0) or lost its data (1). */
-START_TEST(of_two_survivors_the_later_copy_is_named)
+TEST(of_two_survivors_the_later_copy_is_named, .loops = 2)
 {
     start(2);
     world_kill(&w, 3);
@@ -249,31 +235,4 @@ START_TEST(of_two_survivors_the_later_copy_is_named)
     world_run(&w, 5000);
     ck_assert_uint_eq(hs_guard_survivor(w.guards[0].g, 0), _i ? 3 : 6);
     world_fini(&w);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard proofs and restarts");
-    TCase *t = tcase_create("restarts");
-    tcase_add_loop_test(t, the_grace_waits_only_for_a_master_that_can_return_with_its_data, 0,
-                        GRACE_CASES);
-    tcase_add_loop_test(t, one_guard_without_a_grace_does_not_cancel_it, 0, 3);
-    tcase_add_loop_test(t, a_survivor_that_nobody_will_promote_is_named, 0, 2);
-    tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_keys,
-                        0, 2);
-    tcase_add_loop_test(t, another_node_at_the_address_ends_the_grace, 0, 4);
-    tcase_add_test(t, another_node_at_the_address_of_a_running_master_proves_nothing);
-    tcase_add_test(t, each_reason_of_a_hold_is_reported_once);
-    tcase_add_loop_test(t, a_predecessor_saves_the_data_that_its_successor_lost, 0,
-                        SUCCESSOR_CASES);
-    tcase_add_loop_test(t, a_rescue_prefers_the_replica_that_can_stand_in, 0, 2);
-    tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_with_a_fit_replica, 0, 2);
-    tcase_add_loop_test(t, more_keys_on_a_lagging_replica_are_no_loss, 0, 2);
-    tcase_add_loop_test(t, a_master_whose_aof_lacks_most_keys_is_replaced, 0, 2);
-    tcase_add_loop_test(t, an_aof_gives_way_unless_it_is_synced_always_or_the_replica_lags, 0, 8);
-    tcase_add_loop_test(t, a_rescue_keeps_the_deletions_since_the_masters_own_snapshot, 0, 2);
-    tcase_add_loop_test(t, of_two_survivors_the_later_copy_is_named, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -4,7 +4,7 @@
 #include "proofs_fixture.h"
 
 /* Server 1 imports a slot from the master. */
-START_TEST(a_valkey_replica_must_list_the_slot_that_is_open)
+TEST(a_valkey_replica_must_list_the_slot_that_is_open, .loops = 5)
 {
     static const struct {
         int64_t open_ms;
@@ -23,9 +23,8 @@ START_TEST(a_valkey_replica_must_list_the_slot_that_is_open)
     world_run(&w, rows[_i].open_ms);
     expect(rows[_i].why);
 }
-END_TEST
 
-START_TEST(a_valkey_replica_does_not_know_the_migration_of_a_redis_master)
+TEST(a_valkey_replica_does_not_know_the_migration_of_a_redis_master, .loops = 4)
 {
     start(1);
     w.valkey = w.servers[0].is_migrating = true;
@@ -33,9 +32,8 @@ START_TEST(a_valkey_replica_does_not_know_the_migration_of_a_redis_master)
     world_run(&w, _i / 2 ? 20000 : 3000);
     expect(_i % 2 ? HS_GUARD_MIGRATING : HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(only_a_new_import_marker_may_hide_keys)
+TEST(only_a_new_import_marker_may_hide_keys, .loops = 2)
 {
     start(1);
     w.servers[1].imports = true;
@@ -44,9 +42,8 @@ START_TEST(only_a_new_import_marker_may_hide_keys)
         ck_assert_int_eq(hs_guard_forecast(w.guards[0].g, 1).hold, HS_GUARD_DIFFERS);
     expect(_i ? HS_GUARD_FREE : HS_GUARD_MIGRATING);
 }
-END_TEST
 
-START_TEST(a_resharding_is_over_once_the_other_servers_agree)
+TEST(a_resharding_is_over_once_the_other_servers_agree, .loops = 8)
 {
     enum { ENDED, IMPORTS, REPLICA_LAGS, VOTER_LAGS, VOTER_DENIES, NOT_MOVED, MEMBERS, UNLISTED };
     start(1);
@@ -67,10 +64,9 @@ START_TEST(a_resharding_is_over_once_the_other_servers_agree)
     ck_assert_int_eq(w.orders, _i == ENDED);
     expect(_i == ENDED ? HS_GUARD_FREE : HS_GUARD_MIGRATING);
 }
-END_TEST
 
 /* The master stays down (0), returns behind a firewall (1), or has an open slot (2). */
-START_TEST(a_crash_counts_before_the_view_shows_the_first_slot)
+TEST(a_crash_counts_before_the_view_shows_the_first_slot, .loops = 3)
 {
     start(1);
     w.servers[0].has_slots = false;
@@ -91,18 +87,4 @@ START_TEST(a_crash_counts_before_the_view_shows_the_first_slot)
     ck_assert_msg(w.orders == (_i == 0), "held: %s", hs_guard_hold_name(w.hold));
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard slots");
-    TCase *t = tcase_create("slots");
-    tcase_add_loop_test(t, a_valkey_replica_must_list_the_slot_that_is_open, 0, 5);
-    tcase_add_loop_test(t, a_valkey_replica_does_not_know_the_migration_of_a_redis_master, 0, 4);
-    tcase_add_loop_test(t, only_a_new_import_marker_may_hide_keys, 0, 2);
-    tcase_add_loop_test(t, a_resharding_is_over_once_the_other_servers_agree, 0, 8);
-    tcase_add_loop_test(t, a_crash_counts_before_the_view_shows_the_first_slot, 0, 3);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

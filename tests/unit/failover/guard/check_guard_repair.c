@@ -47,7 +47,7 @@ static const struct {
 enum { EVENTS = sizeof(events) / sizeof(events[0]) };
 
 /* The guards watch the event (0), restart after it (1), or are down during it (2). */
-START_TEST(damage_ends_only_with_a_full_sync)
+TEST(damage_ends_only_with_a_full_sync, .loops = CAUSES * 3 * EVENTS)
 {
     int row = _i % EVENTS, guards = _i / EVENTS % 3;
     enum hs_guard_hold why = damage(_i / EVENTS / 3);
@@ -64,9 +64,8 @@ START_TEST(damage_ends_only_with_a_full_sync)
     world_run(&w, 70000);
     expect(events[row].is_repaired ? HS_GUARD_FREE : why);
 }
-END_TEST
 
-START_TEST(an_earlier_partial_sync_does_not_hide_the_repair)
+TEST(an_earlier_partial_sync_does_not_hide_the_repair)
 {
     damage(REJECTS_WRITE);
     w.servers[0].health.partial_syncs_n++;
@@ -77,9 +76,8 @@ START_TEST(an_earlier_partial_sync_does_not_hide_the_repair)
     world_run(&w, 6000);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(a_full_sync_that_guards_watch_repairs_when_it_is_complete)
+TEST(a_full_sync_that_guards_watch_repairs_when_it_is_complete)
 {
     damage(REJECTS_WRITE);
     w.servers[3].parted = w.now;
@@ -90,9 +88,8 @@ START_TEST(a_full_sync_that_guards_watch_repairs_when_it_is_complete)
     world_run(&w, 3000);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(the_copy_of_a_promoted_replica_is_the_data_once_it_has_served_a_full_sync)
+TEST(the_copy_of_a_promoted_replica_is_the_data_once_it_has_served_a_full_sync)
 {
     struct hs_guard_damaged d;
     damage(REJECTS_WRITE);
@@ -110,9 +107,8 @@ START_TEST(the_copy_of_a_promoted_replica_is_the_data_once_it_has_served_a_full_
     ck_assert_uint_eq(d.n, 0);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(the_evictions_of_a_former_master_are_no_damage)
+TEST(the_evictions_of_a_former_master_are_no_damage)
 {
     start(1);
     w.servers[0].health.evicted_n = 5;
@@ -121,9 +117,8 @@ START_TEST(the_evictions_of_a_former_master_are_no_damage)
     ck_assert_int_eq(hs_guard_divergence(w.guards[0].g, 0).damage, HS_GUARD_INTACT);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(damage_outlasts_a_failover_and_a_failback_with_partial_syncs)
+TEST(damage_outlasts_a_failover_and_a_failback_with_partial_syncs)
 {
     damage(REJECTS_WRITE);
     for (int promoted = 3; promoted >= 0; promoted -= 3) {
@@ -133,10 +128,9 @@ START_TEST(damage_outlasts_a_failover_and_a_failback_with_partial_syncs)
     }
     expect(HS_GUARD_DIVERGED);
 }
-END_TEST
 
 /* The replica was a master between two polls, and served a sync then. */
-START_TEST(the_evictions_of_an_unseen_master_are_no_damage)
+TEST(the_evictions_of_an_unseen_master_are_no_damage)
 {
     start(1);
     w.servers[3].health.evicted_n = 5;
@@ -144,9 +138,8 @@ START_TEST(the_evictions_of_an_unseen_master_are_no_damage)
     world_run(&w, 5000);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
-START_TEST(evictions_just_after_a_restart_are_damage)
+TEST(evictions_just_after_a_restart_are_damage)
 {
     start(1);
     world_restart(&w, 3, 300, true);
@@ -155,9 +148,8 @@ START_TEST(evictions_just_after_a_restart_are_damage)
     world_run(&w, 8000);
     expect(HS_GUARD_DIVERGED);
 }
-END_TEST
 
-START_TEST(evictions_before_the_guards_started_count_if_replicas_may_evict)
+TEST(evictions_before_the_guards_started_count_if_replicas_may_evict, .loops = 2)
 {
     start(1);
     for (int i = 0; i < w.servers_n; i++)
@@ -168,10 +160,9 @@ START_TEST(evictions_before_the_guards_started_count_if_replicas_may_evict)
     world_run(&w, 8000);
     expect(_i ? HS_GUARD_DIVERGED : HS_GUARD_FREE);
 }
-END_TEST
 
 /* The last guard is replaced after a full sync (1), or without one (0). */
-START_TEST(a_proof_outlasts_the_replacement_of_every_guard)
+TEST(a_proof_outlasts_the_replacement_of_every_guard, .loops = 2)
 {
     damage(REJECTS_WRITE);
     for (int i = 0; i < 3; i++) {
@@ -186,10 +177,9 @@ START_TEST(a_proof_outlasts_the_replacement_of_every_guard)
     }
     expect(_i ? HS_GUARD_FREE : HS_GUARD_DIVERGED);
 }
-END_TEST
 
 /* The replica has dropped the keys of a moved slot at once (0), or its master has (1). */
-START_TEST(a_gap_that_narrows_is_no_damage)
+TEST(a_gap_that_narrows_is_no_damage, .loops = 2)
 {
     start(1);
     struct server *slow = &w.servers[_i ? 3 : 0];
@@ -203,11 +193,10 @@ START_TEST(a_gap_that_narrows_is_no_damage)
     world_run(&w, 5000);
     expect(HS_GUARD_FREE);
 }
-END_TEST
 
 /* A Redis 6.2 master deletes the keys of a slot that it gives away, and its replica keeps them. The
  * former master later lacks those keys alone (0), or other keys too (1). */
-START_TEST(keys_that_a_master_gave_away_with_their_slot_are_no_damage)
+TEST(keys_that_a_master_gave_away_with_their_slot_are_no_damage, .loops = 2)
 {
     start(1);
     for (int more = 1; more >= 0; more--) {
@@ -228,34 +217,11 @@ START_TEST(keys_that_a_master_gave_away_with_their_slot_are_no_damage)
     ck_assert_int_eq(w.hold, _i ? HS_GUARD_DIVERGED : HS_GUARD_DIFFERS);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_gap_just_before_the_crash_holds_the_failover)
+TEST(a_gap_just_before_the_crash_holds_the_failover)
 {
     start(1);
     w.servers[0].keys += 100000;
     world_run(&w, 2500);
     expect(HS_GUARD_DIVERGED);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard repair");
-    TCase *t = tcase_create("repair");
-    tcase_add_loop_test(t, damage_ends_only_with_a_full_sync, 0, CAUSES * 3 * EVENTS);
-    tcase_add_test(t, an_earlier_partial_sync_does_not_hide_the_repair);
-    tcase_add_test(t, a_full_sync_that_guards_watch_repairs_when_it_is_complete);
-    tcase_add_test(t, the_copy_of_a_promoted_replica_is_the_data_once_it_has_served_a_full_sync);
-    tcase_add_test(t, the_evictions_of_a_former_master_are_no_damage);
-    tcase_add_test(t, damage_outlasts_a_failover_and_a_failback_with_partial_syncs);
-    tcase_add_test(t, the_evictions_of_an_unseen_master_are_no_damage);
-    tcase_add_test(t, evictions_just_after_a_restart_are_damage);
-    tcase_add_loop_test(t, evictions_before_the_guards_started_count_if_replicas_may_evict, 0, 2);
-    tcase_add_loop_test(t, a_proof_outlasts_the_replacement_of_every_guard, 0, 2);
-    tcase_add_loop_test(t, a_gap_that_narrows_is_no_damage, 0, 2);
-    tcase_add_loop_test(t, keys_that_a_master_gave_away_with_their_slot_are_no_damage, 0, 2);
-    tcase_add_test(t, a_gap_just_before_the_crash_holds_the_failover);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -28,7 +28,7 @@ static void expect_owner(int64_t after_ms, int server)
 }
 
 /* The voters do not know the better copy yet (0), or it stalls (1). */
-START_TEST(a_rescue_waits_for_the_better_copy_and_names_it)
+TEST(a_rescue_waits_for_the_better_copy_and_names_it, .loops = 2)
 {
     start_rescue();
     w.servers[6].known_at = _i == 0 ? w.now + 5000 : 0;
@@ -40,10 +40,9 @@ START_TEST(a_rescue_waits_for_the_better_copy_and_names_it)
     expect_owner(1500, 6);
     world_fini(&w);
 }
-END_TEST
 
 /* The full sync is near (0), or the master takes a write (1). */
-START_TEST(the_wait_ends_in_time_to_save_the_other_copy)
+TEST(the_wait_ends_in_time_to_save_the_other_copy, .loops = 2)
 {
     start_rescue();
     w.servers[6].known_at = w.now + 60000;
@@ -55,9 +54,8 @@ START_TEST(the_wait_ends_in_time_to_save_the_other_copy)
     ck_assert_int_eq(world_owner(&w, 0), 3);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_replica_that_may_not_fail_over_is_promoted_only_for_its_better_data)
+TEST(a_replica_that_may_not_fail_over_is_promoted_only_for_its_better_data, .loops = 3)
 {
     static const struct {
         bool is_ahead, has_eligible_other;
@@ -73,9 +71,8 @@ START_TEST(a_replica_that_may_not_fail_over_is_promoted_only_for_its_better_data
     expect_owner(2000, rows[_i].owner);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_higher_offset_does_not_outrank_undamaged_data)
+TEST(a_higher_offset_does_not_outrank_undamaged_data)
 {
     start_rescue();
     w.servers[6].health.rejections.writes_n = 1;
@@ -83,9 +80,8 @@ START_TEST(a_higher_offset_does_not_outrank_undamaged_data)
     expect_owner(1000, 3);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_candidate_must_be_able_to_save_its_epoch)
+TEST(a_candidate_must_be_able_to_save_its_epoch, .loops = 5)
 {
     static const struct {
         enum hs_guard_disk disk;
@@ -105,9 +101,8 @@ START_TEST(a_candidate_must_be_able_to_save_its_epoch)
     expect_owner(4200, rows[_i].owner);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(a_restarted_replica_counts_with_the_data_that_it_reloads)
+TEST(a_restarted_replica_counts_with_the_data_that_it_reloads, .loops = 8)
 {
     static const struct {
         int64_t down_ms, load_ms, lost_bytes, lost_keys;
@@ -132,9 +127,8 @@ START_TEST(a_restarted_replica_counts_with_the_data_that_it_reloads)
         ck_assert_uint_eq(w.awaited, 6);
     world_fini(&w);
 }
-END_TEST
 
-START_TEST(one_rejected_command_does_not_outweigh_many_writes)
+TEST(one_rejected_command_does_not_outweigh_many_writes, .loops = 2)
 {
     start_rescue();
     w.servers[6].health.rejections.writes_n = _i ? 100 : 1;
@@ -142,21 +136,4 @@ START_TEST(one_rejected_command_does_not_outweigh_many_writes)
     lose_data();
     expect_owner(1000, _i ? 3 : 6);
     world_fini(&w);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard rescue");
-    TCase *t = tcase_create("rescue");
-    tcase_add_loop_test(t, a_rescue_waits_for_the_better_copy_and_names_it, 0, 2);
-    tcase_add_loop_test(t, the_wait_ends_in_time_to_save_the_other_copy, 0, 2);
-    tcase_add_loop_test(t, a_replica_that_may_not_fail_over_is_promoted_only_for_its_better_data, 0,
-                        3);
-    tcase_add_test(t, a_higher_offset_does_not_outrank_undamaged_data);
-    tcase_add_loop_test(t, a_candidate_must_be_able_to_save_its_epoch, 0, 5);
-    tcase_add_loop_test(t, a_restarted_replica_counts_with_the_data_that_it_reloads, 0, 8);
-    tcase_add_loop_test(t, one_rejected_command_does_not_outweigh_many_writes, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -16,7 +16,7 @@ static void come_back(bool with_data, int64_t guards_late_ms)
     ck_assert_str_eq(w.broken, "");
 }
 
-START_TEST(a_master_that_came_back_empty_gives_its_place_to_who_has_the_data)
+TEST(a_master_that_came_back_empty_gives_its_place_to_who_has_the_data)
 {
     for (int64_t late_ms = 60; late_ms <= 3000; late_ms += 70) {
         world_init(&w, (uint64_t)late_ms, 3, 2, 3);
@@ -29,7 +29,6 @@ START_TEST(a_master_that_came_back_empty_gives_its_place_to_who_has_the_data)
         world_fini(&w);
     }
 }
-END_TEST
 
 enum doubt { HAS_DATA, NEVER_HAD_ANY, NO_REPLICA, REPLICA_STALE, EMPTIED_SINCE, DOUBTS };
 
@@ -57,7 +56,7 @@ static void doubt(enum doubt what)
     world_run(&w, 10000);
 }
 
-START_TEST(a_master_that_came_back_keeps_its_place_in_any_doubt)
+TEST(a_master_that_came_back_keeps_its_place_in_any_doubt)
 {
     for (int what = 0; what < DOUBTS; what++) {
         doubt((enum doubt)what);
@@ -66,7 +65,6 @@ START_TEST(a_master_that_came_back_keeps_its_place_in_any_doubt)
         world_fini(&w);
     }
 }
-END_TEST
 
 static void start(uint64_t seed)
 {
@@ -91,7 +89,7 @@ static void crash_while_saving(bool is_idle_younger)
 }
 
 /* No guard sees the idle connection close. Only the run ID shows the crash. */
-START_TEST(a_master_killed_while_saving_does_not_wipe_its_replica)
+TEST(a_master_killed_while_saving_does_not_wipe_its_replica)
 {
     for (uint64_t seed = 1; seed <= 28; seed++) {
         start(seed);
@@ -101,10 +99,9 @@ START_TEST(a_master_killed_while_saving_does_not_wipe_its_replica)
         end();
     }
 }
-END_TEST
 
 /* The replica copies as soon as the child exits, so it is promoted while its link is still up. */
-START_TEST(without_a_sync_delay_the_replica_is_promoted_before_the_child_exits)
+TEST(without_a_sync_delay_the_replica_is_promoted_before_the_child_exits)
 {
     for (uint64_t seed = 1; seed <= 28; seed++) {
         start(seed);
@@ -114,9 +111,8 @@ START_TEST(without_a_sync_delay_the_replica_is_promoted_before_the_child_exits)
         end();
     }
 }
-END_TEST
 
-START_TEST(a_backup_with_more_keys_than_the_replica_is_kept)
+TEST(a_backup_with_more_keys_than_the_replica_is_kept)
 {
     start(1);
     w.servers[0].snapshot_keys = 5000;
@@ -124,7 +120,6 @@ START_TEST(a_backup_with_more_keys_than_the_replica_is_kept)
     ck_assert_int_eq(w.orders, 0);
     end();
 }
-END_TEST
 
 /* A snapshot has this many keys more than the replica, and only its first key is loaded. */
 static const struct {
@@ -133,7 +128,7 @@ static const struct {
     int replaced;
 } loads[] = {{-1, true, 1}, {0, true, 0}, {4000, true, 0}, {-1, false, 0}};
 
-START_TEST(a_load_is_awaited_unless_it_must_end_with_fewer_keys_and_a_sync)
+TEST(a_load_is_awaited_unless_it_must_end_with_fewer_keys_and_a_sync, .loops = ROWS(loads))
 {
     struct server *master = &w.servers[0];
     start(1);
@@ -150,10 +145,9 @@ START_TEST(a_load_is_awaited_unless_it_must_end_with_fewer_keys_and_a_sync)
     ck_assert_int_eq(w.replaced, loads[_i].replaced);
     end();
 }
-END_TEST
 
 /* The pause ends before the replica has copied the backup. */
-START_TEST(a_backup_restored_during_a_pause_is_kept)
+TEST(a_backup_restored_during_a_pause_is_kept)
 {
     struct hs_guard_pause pause = {.number = 1, .left_ms = 2000};
     start(1);
@@ -167,9 +161,8 @@ START_TEST(a_backup_restored_during_a_pause_is_kept)
     ck_assert_int_eq(w.servers[3].keys, 100);
     end();
 }
-END_TEST
 
-START_TEST(a_master_that_took_a_write_since_its_restart_keeps_its_slots)
+TEST(a_master_that_took_a_write_since_its_restart_keeps_its_slots)
 {
     start(1);
     w.servers[0].snapshot_keys = 100;
@@ -183,9 +176,8 @@ START_TEST(a_master_that_took_a_write_since_its_restart_keeps_its_slots)
     ck_assert_int_eq(w.hold, HS_GUARD_IS_ALIVE);
     end();
 }
-END_TEST
 
-START_TEST(saving_the_data_outweighs_min_replicas_to_write)
+TEST(saving_the_data_outweighs_min_replicas_to_write)
 {
     for (int with_data = 0; with_data < 2; with_data++) {
         start(1);
@@ -196,10 +188,9 @@ START_TEST(saving_the_data_outweighs_min_replicas_to_write)
         end();
     }
 }
-END_TEST
 
 /* FAIL would stop all shards for half a minute. */
-START_TEST(a_running_master_is_not_marked_failed_when_its_replica_refuses)
+TEST(a_running_master_is_not_marked_failed_when_its_replica_refuses)
 {
     start(1);
     w.servers[3].refuses_orders = true;
@@ -208,10 +199,9 @@ START_TEST(a_running_master_is_not_marked_failed_when_its_replica_refuses)
     ck_assert_int_eq(w.fails, 0);
     end();
 }
-END_TEST
 
 /* The guards cannot agree, and the replica cannot copy. */
-START_TEST(a_master_may_stay_empty_after_a_minute)
+TEST(a_master_may_stay_empty_after_a_minute)
 {
     start(1);
     w.sync_delay_ms = 600000;
@@ -223,25 +213,4 @@ START_TEST(a_master_may_stay_empty_after_a_minute)
     world_run(&w, 2000);
     ck_assert(!hs_guard_is_empty(w.guards[0].g, 3));
     end();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard restart");
-    TCase *t = tcase_create("restart");
-    tcase_add_test(t, a_master_that_came_back_empty_gives_its_place_to_who_has_the_data);
-    tcase_add_test(t, a_master_that_came_back_keeps_its_place_in_any_doubt);
-    tcase_add_test(t, a_master_killed_while_saving_does_not_wipe_its_replica);
-    tcase_add_test(t, without_a_sync_delay_the_replica_is_promoted_before_the_child_exits);
-    tcase_add_test(t, a_backup_with_more_keys_than_the_replica_is_kept);
-    tcase_add_loop_test(t, a_load_is_awaited_unless_it_must_end_with_fewer_keys_and_a_sync, 0,
-                        sizeof(loads) / sizeof(loads[0]));
-    tcase_add_test(t, a_backup_restored_during_a_pause_is_kept);
-    tcase_add_test(t, a_master_that_took_a_write_since_its_restart_keeps_its_slots);
-    tcase_add_test(t, saving_the_data_outweighs_min_replicas_to_write);
-    tcase_add_test(t, a_running_master_is_not_marked_failed_when_its_replica_refuses);
-    tcase_add_test(t, a_master_may_stay_empty_after_a_minute);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -120,7 +120,7 @@ static void ck_over(enum hs_guard_hold why, const char *what)
     ck_assert_uint_eq(over.master, MASTER);
 }
 
-START_TEST(a_second_switchover_does_not_replace_the_first)
+TEST(a_second_switchover_does_not_replace_the_first)
 {
     begin();
     order();
@@ -133,9 +133,8 @@ START_TEST(a_second_switchover_does_not_replace_the_first)
     ck_assert(!hs_guard_is_switching(g));
     finish();
 }
-END_TEST
 
-START_TEST(the_replica_that_has_everything_is_told_and_seen_to_win)
+TEST(the_replica_that_has_everything_is_told_and_seen_to_win)
 {
     for (int behind = REPLICA; behind <= OTHER; behind++) {
         int best = REPLICA + OTHER - behind;
@@ -153,10 +152,9 @@ START_TEST(the_replica_that_has_everything_is_told_and_seen_to_win)
         finish();
     }
 }
-END_TEST
 
 /* Both replicas are the same; all is said within what a person waits for. */
-START_TEST(nobody_is_told_while_anything_is_missing)
+TEST(nobody_is_told_while_anything_is_missing)
 {
     static const struct {
         const char *what;
@@ -199,9 +197,8 @@ START_TEST(nobody_is_told_while_anything_is_missing)
         finish();
     }
 }
-END_TEST
 
-START_TEST(a_replica_that_catches_up_is_waited_for)
+TEST(a_replica_that_catches_up_is_waited_for)
 {
     begin();
     says[REPLICA].offset = says[OTHER].offset = 4000;
@@ -213,10 +210,9 @@ START_TEST(a_replica_that_catches_up_is_waited_for)
     ck_assert_int_eq(told, OTHER);
     finish();
 }
-END_TEST
 
 /* In an upgrade masters hand over as soon as their replicas were restarted. */
-START_TEST(a_replica_that_was_just_restarted_is_waited_for)
+TEST(a_replica_that_was_just_restarted_is_waited_for)
 {
     begin();
     for (hs_ix r = REPLICA; r <= OTHER; r++) {
@@ -236,10 +232,9 @@ START_TEST(a_replica_that_was_just_restarted_is_waited_for)
     ck_assert_int_eq(told, OTHER);
     finish();
 }
-END_TEST
 
 /* The master's host may be about to go, with all that stands on it. */
-START_TEST(a_replica_on_the_masters_host_comes_last)
+TEST(a_replica_on_the_masters_host_comes_last)
 {
     for (int near = REPLICA; near <= OTHER; near++) {
         int far = REPLICA + OTHER - near;
@@ -258,9 +253,8 @@ START_TEST(a_replica_on_the_masters_host_comes_last)
         }
     }
 }
-END_TEST
 
-START_TEST(a_stopped_replica_does_not_keep_the_other_one)
+TEST(a_stopped_replica_does_not_keep_the_other_one)
 {
     begin();
     is_mute[REPLICA] = true;
@@ -272,11 +266,10 @@ START_TEST(a_stopped_replica_does_not_keep_the_other_one)
     ck_assert_int_eq(told, OTHER);
     finish();
 }
-END_TEST
 
 /* Voters hear from each replica by itself whom it follows now. Before that they refuse, and the
  * master's writers would have waited for nothing. */
-START_TEST(a_shard_is_left_alone_until_voters_know_who_follows_whom)
+TEST(a_shard_is_left_alone_until_voters_know_who_follows_whom)
 {
     begin();
     says[REPLICA].is_replica = false;
@@ -296,9 +289,8 @@ START_TEST(a_shard_is_left_alone_until_voters_know_who_follows_whom)
     }
     finish();
 }
-END_TEST
 
-START_TEST(an_order_that_leads_to_nothing_ends_with_the_reason)
+TEST(an_order_that_leads_to_nothing_ends_with_the_reason)
 {
     begin();
     order();
@@ -338,9 +330,8 @@ START_TEST(an_order_that_leads_to_nothing_ends_with_the_reason)
     ck_over(HS_GUARD_REPLACED, "another was faster");
     finish();
 }
-END_TEST
 
-START_TEST(a_longer_manual_failover_timeout_is_waited_out)
+TEST(a_longer_manual_failover_timeout_is_waited_out)
 {
     static const int nodes[] = {MASTER, REPLICA};
     for (int i = 0; i < 2; i++) {
@@ -355,10 +346,9 @@ START_TEST(a_longer_manual_failover_timeout_is_waited_out)
         finish();
     }
 }
-END_TEST
 
 /* Guards ask each other and tell the replica as if there were no switchover. */
-START_TEST(a_master_that_dies_in_the_middle_is_replaced_as_ever)
+TEST(a_master_that_dies_in_the_middle_is_replaced_as_ever)
 {
     static struct world w;
     static struct hs_guard_actions out;
@@ -379,9 +369,8 @@ START_TEST(a_master_that_dies_in_the_middle_is_replaced_as_ever)
         world_fini(&w);
     }
 }
-END_TEST
 
-START_TEST(only_the_replica_that_the_operator_chose_is_told)
+TEST(only_the_replica_that_the_operator_chose_is_told)
 {
     for (int chosen = REPLICA; chosen <= OTHER; chosen++) {
         for (int is_behind = 0; is_behind < 2; is_behind++) {
@@ -397,25 +386,4 @@ START_TEST(only_the_replica_that_the_operator_chose_is_told)
             finish();
         }
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard switchover");
-    TCase *t = tcase_create("switchover");
-    tcase_add_test(t, a_second_switchover_does_not_replace_the_first);
-    tcase_add_test(t, the_replica_that_has_everything_is_told_and_seen_to_win);
-    tcase_add_test(t, nobody_is_told_while_anything_is_missing);
-    tcase_add_test(t, a_replica_that_catches_up_is_waited_for);
-    tcase_add_test(t, a_replica_that_was_just_restarted_is_waited_for);
-    tcase_add_test(t, a_replica_on_the_masters_host_comes_last);
-    tcase_add_test(t, a_stopped_replica_does_not_keep_the_other_one);
-    tcase_add_test(t, a_shard_is_left_alone_until_voters_know_who_follows_whom);
-    tcase_add_test(t, an_order_that_leads_to_nothing_ends_with_the_reason);
-    tcase_add_test(t, a_longer_manual_failover_timeout_is_waited_out);
-    tcase_add_test(t, a_master_that_dies_in_the_middle_is_replaced_as_ever);
-    tcase_add_test(t, only_the_replica_that_the_operator_chose_is_told);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -22,7 +22,7 @@ static void stand(const char *zones)
     world_run(&w, 20000);
 }
 
-START_TEST(a_zone_with_most_of_the_guards_is_told_once_by_each)
+TEST(a_zone_with_most_of_the_guards_is_told_once_by_each)
 {
     static const struct {
         const char *zones;
@@ -50,19 +50,4 @@ START_TEST(a_zone_with_most_of_the_guards_is_told_once_by_each)
         ck_assert_msg(w.warned == rows[r].warned, "%s: %d lines", rows[r].zones, w.warned);
     }
     world_fini(&w);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("guard zones");
-    TCase *t = tcase_create("zones");
-    tcase_add_test(t, a_zone_with_most_of_the_guards_is_told_once_by_each);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

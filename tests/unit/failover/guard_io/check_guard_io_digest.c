@@ -9,7 +9,7 @@ static uint64_t term(const char *name, const char *value)
                            (struct hs_arg){value, strlen(value)});
 }
 
-START_TEST(an_unknown_setting_counts_even_if_the_table_is_full)
+TEST(an_unknown_setting_counts_even_if_the_table_is_full)
 {
     char name[96];
     for (int i = 0; i < 2 * SETTINGS_MAX; i++) {
@@ -17,9 +17,8 @@ START_TEST(an_unknown_setting_counts_even_if_the_table_is_full)
         ck_assert_uint_ne(term(name, "yes"), term(name, "no"));
     }
 }
-END_TEST
 
-START_TEST(ports_may_differ_unless_one_is_closed)
+TEST(ports_may_differ_unless_one_is_closed)
 {
     ck_assert_uint_eq(term("tls-port", "7000"), term("tls-port", "7001"));
     ck_assert_uint_ne(term("tls-port", "7000"), term("tls-port", "0"));
@@ -28,15 +27,13 @@ START_TEST(ports_may_differ_unless_one_is_closed)
     ck_assert_uint_ne(term("cluster-announce-hostname", "a"),
                       term("cluster-announce-hostname", ""));
 }
-END_TEST
 
-START_TEST(swapped_values_do_not_cancel_out)
+TEST(swapped_values_do_not_cancel_out)
 {
     ck_assert_uint_ne(term("a", "1") + term("b", "2"), term("a", "2") + term("b", "1"));
 }
-END_TEST
 
-START_TEST(a_long_list_of_differences_is_cut)
+TEST(a_long_list_of_differences_is_cut)
 {
     char name[32], text[HS_GUARD_IO_DIFFERENCE_LEN];
     const struct hs_guard_forecast f = {.replica = GUARD, .difference = "settings"};
@@ -49,9 +46,8 @@ START_TEST(a_long_list_of_differences_is_cut)
     }
     ck_assert_str_eq(text + sizeof(text) - 4, "...");
 }
-END_TEST
 
-START_TEST(users_are_listed_less_often_only_if_they_can_explain_a_slow_reply)
+TEST(users_are_listed_less_often_only_if_they_can_explain_a_slow_reply, .loops = 3)
 {
     static const struct {
         int users_n, reply_ms, pace_ms;
@@ -67,18 +63,5 @@ START_TEST(users_are_listed_less_often_only_if_they_can_explain_a_slow_reply)
             .type = HS_REPLY_ARRAY, .text = text, .n = strlen(text), .number = rows[_i].users_n});
     ck_assert_int_eq(p->lanes[MASTER].users.retry_at - p->now, rows[_i].pace_ms);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("guard_io/digest");
-    TCase *t = tcase_create("digest");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, an_unknown_setting_counts_even_if_the_table_is_full);
-    tcase_add_test(t, ports_may_differ_unless_one_is_closed);
-    tcase_add_test(t, swapped_values_do_not_cancel_out);
-    tcase_add_test(t, a_long_list_of_differences_is_cut);
-    tcase_add_loop_test(t, users_are_listed_less_often_only_if_they_can_explain_a_slow_reply, 0, 3);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -6,7 +6,7 @@
 static const char key[] = "the guards' secret";
 static const char nonce[] = "0123456789abcdef0123456789abcdef";
 
-START_TEST(a_guard_cannot_ask_in_the_name_of_another_node)
+TEST(a_guard_cannot_ask_in_the_name_of_another_node)
 {
     char line[128], answer[HS_CHANNEL_TEXT_LEN];
     look();
@@ -15,9 +15,8 @@ START_TEST(a_guard_cannot_ask_in_the_name_of_another_node)
     ck_assert(hs_guard_io_ask_signed(p, &topo->nodes[GUARD].id, question, answer));
     ck_assert(!hs_guard_io_ask_signed(p, &topo->nodes[MASTER].id, question, answer));
 }
-END_TEST
 
-START_TEST(only_a_signed_answer_makes_a_node_a_guard)
+TEST(only_a_signed_answer_makes_a_node_a_guard, .loops = 3)
 {
     char text[128], reply[256], signature[HS_CHANNEL_SIGNATURE_LEN];
     int listener = listen_on("127.0.0.1", 0);
@@ -45,15 +44,5 @@ START_TEST(only_a_signed_answer_makes_a_node_a_guard)
     close(fd);
     close(listener);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("probe_guard_client");
-    TCase *t = tcase_create("signed");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_guard_cannot_ask_in_the_name_of_another_node);
-    tcase_add_loop_test(t, only_a_signed_answer_makes_a_node_a_guard, 0, 3);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -34,7 +34,7 @@ static struct hs_guard_info info(const char *text)
     return i;
 }
 
-START_TEST(an_empty_replica_is_told_from_a_full_one)
+TEST(an_empty_replica_is_told_from_a_full_one)
 {
     struct hs_guard_info never = info("# Replication\r\nrole:slave\r\nmaster_link_status:down\r\n"
                                       "master_sync_in_progress:1\r\nslave_repl_offset:1\r\n"
@@ -45,10 +45,9 @@ START_TEST(an_empty_replica_is_told_from_a_full_one)
     ck_assert(full.is_replica && full.was_synced && !full.is_syncing && !full.link_up);
     ck_assert_int_eq(full.offset, 77);
 }
-END_TEST
 
 /* A replica's own counter goes on while it copies nothing. */
-START_TEST(what_a_master_has_written_compares_with_what_its_replica_has)
+TEST(what_a_master_has_written_compares_with_what_its_replica_has)
 {
     struct hs_guard_info master = info("# Replication\r\nrole:master\r\nmaster_repl_offset:78\r\n");
     struct hs_guard_info replica = info("# Replication\r\nrole:slave\r\nslave_repl_offset:77\r\n"
@@ -56,9 +55,8 @@ START_TEST(what_a_master_has_written_compares_with_what_its_replica_has)
     ck_assert_int_eq(master.offset, 78);
     ck_assert_int_eq(replica.offset, 77);
 }
-END_TEST
 
-START_TEST(a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down)
+TEST(a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down)
 {
     struct hs_guard_info some = info("# Errorstats\r\nerrorstat_ASK:count=3\r\n"
                                      "errorstat_CLUSTERDOWN:count=41\r\nerrorstat_ERR:count=7\r\n");
@@ -66,9 +64,8 @@ START_TEST(a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down)
     ck_assert_int_eq(info("# Errorstats\r\n").downs, 0);
     ck_assert_int_eq(info("# Replication\r\n" MASTER).downs, -1);
 }
-END_TEST
 
-START_TEST(a_replica_says_whom_it_follows)
+TEST(a_replica_says_whom_it_follows)
 {
     struct hs_guard_info i = info("# Replication\r\n" REPLICA "master_host:10.0.0.12\r\n"
                                   "master_port:6379\r\nmaster_link_status:up\r\n");
@@ -77,9 +74,8 @@ START_TEST(a_replica_says_whom_it_follows)
     parse("# Replication\r\n" MASTER, &i);
     ck_assert_uint_eq(i.master_port, 0);
 }
-END_TEST
 
-START_TEST(a_process_that_began_with_nothing_is_told_from_others)
+TEST(a_process_that_began_with_nothing_is_told_from_others)
 {
     static const struct {
         const char *text;
@@ -106,9 +102,8 @@ START_TEST(a_process_that_began_with_nothing_is_told_from_others)
     ck_assert(info("# Server\r\nrun_id:1e7c\r\n").run != info("# Server\r\nrun_id:1e7d\r\n").run);
     ck_assert_uint_eq(info(MASTER).run, 0);
 }
-END_TEST
 
-START_TEST(versions_that_begin_an_election_anew_are_known)
+TEST(versions_that_begin_an_election_anew_are_known)
 {
     static const struct {
         const char *text;
@@ -122,17 +117,15 @@ START_TEST(versions_that_begin_an_election_anew_are_known)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
         ck_assert_msg(info(rows[i].text).restarts_a_vote == rows[i].again, "%s", rows[i].text);
 }
-END_TEST
 
-START_TEST(a_hearsayd_is_known_by_its_name)
+TEST(a_hearsayd_is_known_by_its_name)
 {
     ck_assert(info("# Server\r\nhearsay_version:1.0.0\r\n").is_hearsayd);
     ck_assert(!info("# Server\r\nserver_name:valkey\r\n").is_hearsayd);
     ck_assert(!info("# Server\r\nredis_version:7.0.15\r\n").is_hearsayd);
 }
-END_TEST
 
-START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
+TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
 {
     struct hs_guard_info i = info("# Replication\r\n" MASTER "min_slaves_good_slaves:1\r\n"
                                   "slave0:ip=10.0.0.2,port=6380,state=online\r\nslave1:port=1\r\n"
@@ -148,9 +141,8 @@ START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
     i = info("# Persistence\r\nloading:1\r\nrdb_changes_since_last_save:5\r\n");
     ck_assert(i.is_loading && i.writes == 5);
 }
-END_TEST
 
-START_TEST(versions_limits_and_acknowledgements_are_read)
+TEST(versions_limits_and_acknowledgements_are_read)
 {
     ck_assert_uint_ne(info("# Server\r\nredis_version:8.0.2\r\n").version,
                       info("# Server\r\nredis_version:8.0.3\r\n").version);
@@ -175,9 +167,8 @@ START_TEST(versions_limits_and_acknowledgements_are_read)
     ck_assert_uint_ne(info("module:name=search,ver=1\r\n").health.modules,
                       info("module:name=search,ver=2\r\n").health.modules);
 }
-END_TEST
 
-START_TEST(a_syncing_replica_is_attached_once_and_a_backup_is_not)
+TEST(a_syncing_replica_is_attached_once_and_a_backup_is_not)
 {
     ck_assert_uint_eq(info("slave0:port=1,state=wait_bgsave,offset=0,lag=0\r\n").attached_n, 1);
     ck_assert_uint_eq(info("slave0:port=0,state=wait_bgsave,offset=0,lag=0\r\n").attached_n, 0);
@@ -186,9 +177,8 @@ START_TEST(a_syncing_replica_is_attached_once_and_a_backup_is_not)
                           .attached_n,
                       1);
 }
-END_TEST
 
-START_TEST(a_former_stream_ends_one_byte_before_the_second_offset)
+TEST(a_former_stream_ends_one_byte_before_the_second_offset)
 {
     struct hs_guard_info i =
         info(MASTER "master_replid:a\r\nmaster_replid2:a\r\nsecond_repl_offset:51\r\n");
@@ -196,12 +186,11 @@ START_TEST(a_former_stream_ends_one_byte_before_the_second_offset)
     ck_assert_int_eq(i.former_offset, 50);
     ck_assert_int_lt(info(MASTER "second_repl_offset:-1\r\n").former_offset, 0);
 }
-END_TEST
 
 #define ERRORS(n) "# Server\r\nvalkey_version:8.1.1\r\nunexpected_error_replies:" #n "\r\n"
 #define FAILED(command, n) "# Commandstats\r\ncmdstat_" command ":calls=9,failed_calls=" #n "\r\n"
 
-START_TEST(rejected_commands_count_by_what_they_concern)
+TEST(rejected_commands_count_by_what_they_concern, .loops = 5)
 {
     static const struct {
         const char *text;
@@ -221,9 +210,8 @@ START_TEST(rejected_commands_count_by_what_they_concern)
     parse(ERRORS(0) "# Commandstats\r\n", &i);
     ck_assert(i.health.rejections.n == 0 && i.health.rejections.writes_n == 0);
 }
-END_TEST
 
-START_TEST(earlier_failures_of_clients_explain_no_rejection)
+TEST(earlier_failures_of_clients_explain_no_rejection, .loops = 2)
 {
     struct hs_guard_info i =
         info(_i ? ERRORS(0) FAILED("function|load", 1) : ERRORS(0) FAILED("cluster|setslot", 1));
@@ -234,9 +222,8 @@ START_TEST(earlier_failures_of_clients_explain_no_rejection)
     ck_assert_int_eq(i.health.rejections.n, _i ? 2 : 1);
     ck_assert_int_eq(i.health.rejections.writes_n, 1);
 }
-END_TEST
 
-START_TEST(failures_count_from_zero_after_a_reset_or_a_restart)
+TEST(failures_count_from_zero_after_a_reset_or_a_restart, .loops = 2)
 {
     struct hs_guard_info i = info(ERRORS(0) FAILED("cluster|setslot", 2));
     parse(_i ? ERRORS(2) "run_id:1e7c\r\n" FAILED("cluster|setslot", 2)
@@ -244,18 +231,16 @@ START_TEST(failures_count_from_zero_after_a_reset_or_a_restart)
           &i);
     ck_assert(i.health.rejections.n == 0 && i.health.rejections.writes_n == 0);
 }
-END_TEST
 
 /* Guards ask for Commandstats only once their view has the server as a replica. */
-START_TEST(errors_count_unless_a_report_as_a_master_had_them)
+TEST(errors_count_unless_a_report_as_a_master_had_them, .loops = 2)
 {
     struct hs_guard_info i = info(_i ? ERRORS(2) REPLICA : ERRORS(2) MASTER);
     parse(ERRORS(2) REPLICA FAILED("hset", 2), &i);
     ck_assert_int_eq(i.health.rejections.writes_n, _i ? 2 : 0);
 }
-END_TEST
 
-START_TEST(a_reset_of_the_statistics_does_not_hide_that_a_server_evicts)
+TEST(a_reset_of_the_statistics_does_not_hide_that_a_server_evicts)
 {
     struct hs_guard_info i = info("# Server\r\nevicted_keys:7\r\n");
     parse("# Server\r\nevicted_keys:0\r\n", &i);
@@ -264,9 +249,8 @@ START_TEST(a_reset_of_the_statistics_does_not_hide_that_a_server_evicts)
     parse("# Server\r\nrun_id:1e7c\r\nevicted_keys:0\r\n", &i);
     ck_assert(!i.health.had_evicted);
 }
-END_TEST
 
-START_TEST(the_clock_expiry_and_failed_rewrites_are_read)
+TEST(the_clock_expiry_and_failed_rewrites_are_read)
 {
     ck_assert(
         info(
@@ -279,18 +263,16 @@ START_TEST(the_clock_expiry_and_failed_rewrites_are_read)
     ck_assert(extra.has_rewrite_error);
     ck_assert(info("# Server\r\nshutdown_in_milliseconds:9000\r\n").health.refuses_writes);
 }
-END_TEST
 
-START_TEST(redis_6_needs_no_command_statistics)
+TEST(redis_6_needs_no_command_statistics)
 {
     struct hs_guard_info i =
         info("# Server\r\nredis_version:6.2.14\r\nunexpected_error_replies:2\r\n" REPLICA);
     ck_assert_int_eq(i.health.rejections.writes_n, 2);
     ck_assert_uint_eq(extra.redis_version, 602);
 }
-END_TEST
 
-START_TEST(offsets_and_counters_keep_their_full_range)
+TEST(offsets_and_counters_keep_their_full_range)
 {
     struct hs_guard_info i =
         info("# Server\r\nevicted_keys:9223372036854775807\r\n"
@@ -305,9 +287,8 @@ START_TEST(offsets_and_counters_keep_their_full_range)
     ck_assert_int_eq(i.health.memory_max, HS_GUARD_SIZE_MAX);
     ck_assert_int_eq(i.up_s, -5);
 }
-END_TEST
 
-START_TEST(a_number_that_cannot_be_read_changes_nothing)
+TEST(a_number_that_cannot_be_read_changes_nothing)
 {
     static const struct {
         const char *text, *field;
@@ -330,38 +311,4 @@ START_TEST(a_number_that_cannot_be_read_changes_nothing)
         ck_assert_str_eq(extra.unreadable, rows[row].field);
         ck_assert(i.offset == 77 && i.keys == 5 && !i.is_replica);
     }
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("probe info");
-    TCase *t = tcase_create("reply");
-    tcase_add_test(t, a_syncing_replica_is_attached_once_and_a_backup_is_not);
-    tcase_add_test(t, a_former_stream_ends_one_byte_before_the_second_offset);
-    tcase_add_test(t, a_master_reports_its_replicas_its_history_and_min_replicas);
-    tcase_add_test(t, an_empty_replica_is_told_from_a_full_one);
-    tcase_add_test(t, what_a_master_has_written_compares_with_what_its_replica_has);
-    tcase_add_test(t, a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down);
-    tcase_add_test(t, a_replica_says_whom_it_follows);
-    tcase_add_test(t, a_process_that_began_with_nothing_is_told_from_others);
-    tcase_add_test(t, versions_that_begin_an_election_anew_are_known);
-    tcase_add_test(t, a_hearsayd_is_known_by_its_name);
-    tcase_add_test(t, versions_limits_and_acknowledgements_are_read);
-    tcase_add_loop_test(t, rejected_commands_count_by_what_they_concern, 0, 5);
-    tcase_add_loop_test(t, earlier_failures_of_clients_explain_no_rejection, 0, 2);
-    tcase_add_loop_test(t, failures_count_from_zero_after_a_reset_or_a_restart, 0, 2);
-    tcase_add_loop_test(t, errors_count_unless_a_report_as_a_master_had_them, 0, 2);
-    tcase_add_test(t, a_reset_of_the_statistics_does_not_hide_that_a_server_evicts);
-    tcase_add_test(t, the_clock_expiry_and_failed_rewrites_are_read);
-    tcase_add_test(t, redis_6_needs_no_command_statistics);
-    tcase_add_test(t, offsets_and_counters_keep_their_full_range);
-    tcase_add_test(t, a_number_that_cannot_be_read_changes_nothing);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

@@ -43,13 +43,12 @@ static const struct {
     {"# Persistence\r\nrdb_changes_since_last_save:5\r\nexpired_keys:5\r\n", 5},
 };
 
-START_TEST(an_expiry_is_no_write_and_hides_none)
+TEST(an_expiry_is_no_write_and_hides_none, .loops = ROWS(changes))
 {
     ck_assert_int_eq(info(changes[_i].text).writes, changes[_i].writes);
 }
-END_TEST
 
-START_TEST(a_write_is_remembered_until_the_server_restarts)
+TEST(a_write_is_remembered_until_the_server_restarts)
 {
     struct hs_guard_info i = info(CHANGED(6, 5));
     parse(CHANGED(6, 9), &i);
@@ -58,7 +57,6 @@ START_TEST(a_write_is_remembered_until_the_server_restarts)
     parse(CHANGED(6, 9), &i);
     ck_assert_int_eq(i.writes, 0);
 }
-END_TEST
 
 static void report(struct hs_guard_info *i, int changes_n, int expired_n, const char *set)
 {
@@ -71,7 +69,7 @@ static void report(struct hs_guard_info *i, int changes_n, int expired_n, const 
 }
 
 /* The start's own changes are an AOF's replay, or the deletion of a slot that has moved. */
-START_TEST(only_a_write_command_that_changes_data_is_a_clients_write)
+TEST(only_a_write_command_that_changes_data_is_a_clients_write, .loops = 8)
 {
     enum { NONE, REFUSED, FAILS, CHANGES_NOTHING, WRITES, COMMANDS };
     static const char *const stats[COMMANDS] = {
@@ -94,9 +92,8 @@ START_TEST(only_a_write_command_that_changes_data_is_a_clients_write)
         ck_assert_int_eq(i.health.has_written, command == WRITES);
     }
 }
-END_TEST
 
-START_TEST(the_rest_of_a_load_is_known_only_with_the_size_of_the_file)
+TEST(the_rest_of_a_load_is_known_only_with_the_size_of_the_file)
 {
 #define LOADING(total, loaded) \
     "# Persistence\r\nloading:1\r\nloading_total_bytes:" #total \
@@ -105,18 +102,4 @@ START_TEST(the_rest_of_a_load_is_known_only_with_the_size_of_the_file)
     ck_assert_int_eq(info(LOADING(900, 900)).unloaded_bytes, 0);
     ck_assert_int_eq(info(LOADING(900, 901)).unloaded_bytes, -1);
     ck_assert_int_eq(info(LOADING(0, 0)).unloaded_bytes, -1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard_io writes");
-    TCase *t = tcase_create("writes");
-    tcase_add_loop_test(t, an_expiry_is_no_write_and_hides_none, 0,
-                        sizeof(changes) / sizeof(changes[0]));
-    tcase_add_test(t, a_write_is_remembered_until_the_server_restarts);
-    tcase_add_loop_test(t, only_a_write_command_that_changes_data_is_a_clients_write, 0, 8);
-    tcase_add_test(t, the_rest_of_a_load_is_known_only_with_the_size_of_the_file);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

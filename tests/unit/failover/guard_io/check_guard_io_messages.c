@@ -12,7 +12,7 @@ static struct hs_node_id id(char c)
     return v;
 }
 
-START_TEST(a_question_is_understood_as_it_was_meant)
+TEST(a_question_is_understood_as_it_was_meant)
 {
     struct hs_guard_question to, from = {
                                      .verb = HS_GUARD_GRANT,
@@ -42,9 +42,8 @@ START_TEST(a_question_is_understood_as_it_was_meant)
     args[1].n--;
     ck_assert(!guard_io_get_question(args, QUESTION_ARGS, &to));
 }
-END_TEST
 
-START_TEST(an_answer_is_understood_as_it_was_meant)
+TEST(an_answer_is_understood_as_it_was_meant)
 {
     char text[HS_CHANNEL_TEXT_LEN], again[HS_CHANNEL_TEXT_LEN];
     struct hs_guard_answer to, from = {
@@ -73,10 +72,9 @@ START_TEST(an_answer_is_understood_as_it_was_meant)
     ck_assert_str_eq(to.zone, "");
     ck_assert_str_eq(to.pause.reason, "a b  c");
 }
-END_TEST
 
 /* Release 1.10.0 compares all that follows the zone with " hindered". */
-START_TEST(a_guard_names_its_grace_unless_it_is_hindered)
+TEST(a_guard_names_its_grace_unless_it_is_hindered, .loops = 2)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_guard_answer sent = {.restart_grace_ms = 3000, .is_hindered = _i, .zone = "a"}, got;
@@ -85,16 +83,4 @@ START_TEST(a_guard_names_its_grace_unless_it_is_hindered)
     ck_assert_str_eq(strchr(text, '\n'), _i ? "\na hindered" : "\na grace=3000");
     ck_assert(guard_io_get_answer(text, strlen(text), &got));
     ck_assert_uint_eq(got.restart_grace_ms, _i ? 0 : 3000);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("guard messages");
-    TCase *t = tcase_create("messages");
-    tcase_add_test(t, a_question_is_understood_as_it_was_meant);
-    tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
-    tcase_add_loop_test(t, a_guard_names_its_grace_unless_it_is_hindered, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -8,7 +8,7 @@
 #define WRONG "-WRONGPASS invalid username-password pair or user is disabled.\r\n"
 #define NOAUTH "-NOAUTH Authentication required.\r\n"
 
-START_TEST(a_user_that_was_refused_is_tried_again)
+TEST(a_user_that_was_refused_is_tried_again)
 {
     int listener = listen_on("127.0.0.1", 0);
     strcpy(conf.guard_auth_user, "guard");
@@ -29,9 +29,8 @@ START_TEST(a_user_that_was_refused_is_tried_again)
     close(second);
     close(listener);
 }
-END_TEST
 
-START_TEST(a_port_that_refuses_the_command_connection_is_shown_until_one_is_accepted)
+TEST(a_port_that_refuses_the_command_connection_is_shown_until_one_is_accepted)
 {
     int listener = listen_on("127.0.0.1", 0);
     move(MASTER, "127.0.0.2", port_of(listener));
@@ -46,9 +45,8 @@ START_TEST(a_port_that_refuses_the_command_connection_is_shown_until_one_is_acce
     close(fd);
     close(listener);
 }
-END_TEST
 
-START_TEST(new_connections_that_time_out_are_counted_and_are_no_evidence)
+TEST(new_connections_that_time_out_are_counted_and_are_no_evidence)
 {
     bool is_refused;
     int listener = listen_on("127.0.0.1", 0);
@@ -67,10 +65,9 @@ START_TEST(new_connections_that_time_out_are_counted_and_are_no_evidence)
     close(fd);
     close(listener);
 }
-END_TEST
 
 /* Servers go on with who is connected: without this nobody would know until the next restart. */
-START_TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_still_works)
+TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_still_works)
 {
     int listener = listen_on("127.0.0.1", 0);
     strcpy(conf.guard_auth_pass, "old");
@@ -96,9 +93,8 @@ START_TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_
     close(fd);
     close(listener);
 }
-END_TEST
 
-START_TEST(a_user_that_may_not_fail_over_is_noticed_before_it_has_to)
+TEST(a_user_that_may_not_fail_over_is_noticed_before_it_has_to)
 {
     int listener = listen_on("127.0.0.1", 0);
     move(MASTER, "127.0.0.1", port_of(listener));
@@ -119,10 +115,9 @@ START_TEST(a_user_that_may_not_fail_over_is_noticed_before_it_has_to)
     close(fd);
     close(listener);
 }
-END_TEST
 
 /* What each member is told at first, before and after. */
-START_TEST(another_password_is_tried_at_once)
+TEST(another_password_is_tried_at_once, .loops = 3)
 {
     static const struct {
         uint32_t member;
@@ -146,9 +141,8 @@ START_TEST(another_password_is_tried_at_once)
     close(second);
     close(listener);
 }
-END_TEST
 
-START_TEST(a_member_that_moved_is_asked_at_its_new_address)
+TEST(a_member_that_moved_is_asked_at_its_new_address)
 {
     int old, ip, port = listen_on("127.0.0.1", 0);
     do
@@ -168,10 +162,9 @@ START_TEST(a_member_that_moved_is_asked_at_its_new_address)
     for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
         close(fds[i]);
 }
-END_TEST
 
 /* The kernel's limit is for hosts that are gone: whoever is busy has its kernel acknowledge. */
-START_TEST(a_vanished_host_is_given_up_and_stays_quiet)
+TEST(a_vanished_host_is_given_up_and_stays_quiet)
 {
     int listener = listen_on("127.0.0.1", 0), limit_ms = 0;
     socklen_t len = sizeof(limit_ms);
@@ -186,10 +179,9 @@ START_TEST(a_vanished_host_is_given_up_and_stays_quiet)
     ck_assert(was_told(HS_GUARD_EV_QUIET));
     close(listener);
 }
-END_TEST
 
 /* After two node timeouts at most the master's kernel probes it, and a firewall may answer. */
-START_TEST(a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_ends)
+TEST(a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_ends, .loops = 5)
 {
     static const struct {
         uint32_t node_timeout_ms;
@@ -218,9 +210,8 @@ START_TEST(a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_e
         turn();
     ck_assert(was_told(HS_GUARD_EV_ENDED) == rows[_i].shows);
 }
-END_TEST
 
-START_TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays)
+TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays, .loops = 2)
 {
     int listener = listen_on("127.0.0.1", 0);
     topo->nodes[MASTER].cport = port_of(listener);
@@ -243,10 +234,9 @@ START_TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays
     close(fd);
     close(listener);
 }
-END_TEST
 
 /* A child process that saves keeps the old socket open after the master has crashed. */
-START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
+TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
 {
     int listener = listen_on("127.0.0.1", 0);
     move(MASTER, "127.0.0.1", port_of(listener));
@@ -264,9 +254,8 @@ START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
     close(second);
     close(listener);
 }
-END_TEST
 
-START_TEST(another_node_at_the_address_is_not_taken_for_the_server)
+TEST(another_node_at_the_address_is_not_taken_for_the_server, .loops = 2)
 {
     char line[160], reply[192];
     int listener = listen_on("127.0.0.1", 0);
@@ -284,33 +273,5 @@ START_TEST(another_node_at_the_address_is_not_taken_for_the_server)
     close(fd);
     close(listener);
 }
-END_TEST
 
-static Suite *suite(void)
-{
-    Suite *s = suite_create("probe_peer_conns");
-    TCase *t = tcase_create("lanes");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_user_that_was_refused_is_tried_again);
-    tcase_add_test(t, a_user_that_may_not_fail_over_is_noticed_before_it_has_to);
-    tcase_add_test(
-        t, a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_still_works);
-    tcase_add_loop_test(t, another_password_is_tried_at_once, 0, 3);
-    tcase_add_test(t, a_member_that_moved_is_asked_at_its_new_address);
-    tcase_add_test(t, a_vanished_host_is_given_up_and_stays_quiet);
-    tcase_add_loop_test(t, a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_ends,
-                        0, 5);
-    tcase_add_loop_test(t, a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays, 0,
-                        2);
-    tcase_add_test(t, a_stuck_connection_to_a_suspect_is_replaced_without_an_event);
-    tcase_add_loop_test(t, another_node_at_the_address_is_not_taken_for_the_server, 0, 2);
-    tcase_add_test(t, a_port_that_refuses_the_command_connection_is_shown_until_one_is_accepted);
-    tcase_add_test(t, new_connections_that_time_out_are_counted_and_are_no_evidence);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
-}
+FIXTURE(.setup = setup, .teardown = teardown);

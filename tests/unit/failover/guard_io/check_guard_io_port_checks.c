@@ -29,15 +29,14 @@ static void guard_io_for_a_while(hs_ix first, hs_ix last)
             allowed_n[ix] += guard_io_trials_allow(p, ix);
 }
 
-START_TEST(a_single_suspect_never_waits)
+TEST(a_single_suspect_never_waits)
 {
     guard_io_for_a_while(0, 0);
     ck_assert_uint_eq(allowed_n[0], SECONDS * 1000 / GUARD_IO_MS);
     ck_assert_uint_eq(atomic_load(&p->counters[HS_GUARD_IO_DIALS_DEFERRED]), 0);
 }
-END_TEST
 
-START_TEST(stalled_masters_share_the_limit_and_do_not_delay_a_crash)
+TEST(stalled_masters_share_the_limit_and_do_not_delay_a_crash)
 {
     guard_io_trials_classify(p, CRASHED, TRIAL_CLOSED);
     guard_io_for_a_while(0, CRASHED);
@@ -46,18 +45,16 @@ START_TEST(stalled_masters_share_the_limit_and_do_not_delay_a_crash)
     ck_assert_uint_eq(allowed_n[CRASHED], SECONDS * 1000 / GUARD_IO_MS);
     ck_assert_uint_gt(atomic_load(&p->counters[HS_GUARD_IO_DIALS_DEFERRED]), 0);
 }
-END_TEST
 
-START_TEST(crashed_masters_have_a_limit_too)
+TEST(crashed_masters_have_a_limit_too)
 {
     for (hs_ix ix = 0; ix < MASTERS; ix++)
         guard_io_trials_classify(p, ix, TRIAL_CLOSED);
     guard_io_for_a_while(0, MASTERS - 1);
     ck_assert_uint_eq(allowed_n[0] * 2, 20000 * SECONDS / MASTERS);
 }
-END_TEST
 
-START_TEST(the_budget_is_free_again_when_the_others_have_recovered)
+TEST(the_budget_is_free_again_when_the_others_have_recovered)
 {
     guard_io_for_a_while(0, MASTERS - 1);
     p->now += 1000;
@@ -65,17 +62,5 @@ START_TEST(the_budget_is_free_again_when_the_others_have_recovered)
     guard_io_for_a_while(CRASHED, CRASHED);
     ck_assert_uint_eq(allowed_n[CRASHED], SECONDS * 1000 / GUARD_IO_MS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("probe_trials");
-    TCase *t = tcase_create("limit");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_single_suspect_never_waits);
-    tcase_add_test(t, stalled_masters_share_the_limit_and_do_not_delay_a_crash);
-    tcase_add_test(t, crashed_masters_have_a_limit_too);
-    tcase_add_test(t, the_budget_is_free_again_when_the_others_have_recovered);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -45,7 +45,7 @@ static const struct {
     {{"0-3 [4->-" C "]", "4-9"}, {"0-3", "4-9"}, 0},
 };
 
-START_TEST(a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot)
+TEST(a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot, .loops = ROWS(rows))
 {
     two_masters();
     list(TARGET, rows[_i].target);
@@ -57,9 +57,8 @@ START_TEST(a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot)
     list(TARGET, rows[0].target);
     ck_assert_uint_eq(list(SOURCE, rows[0].source), 0);
 }
-END_TEST
 
-START_TEST(a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end)
+TEST(a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end)
 {
     static const char *const steps[][2] = {
         {"0-4", "5-9"}, {"0-3", "4-9"}, {"0-2", "3-9"}, {"0-1", "2-9"}};
@@ -70,9 +69,8 @@ START_TEST(a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_e
         pass(60000);
     }
 }
-END_TEST
 
-START_TEST(listings_agree_only_if_every_slot_has_the_same_owner)
+TEST(listings_agree_only_if_every_slot_has_the_same_owner, .loops = 4)
 {
     static const char *const slots[][2] = {
         {"0-4", "5-9 [4-<-" B "]"}, {"0-3", "4-9"}, {"5-9", "0-4"}, {"0-4", "5-8"}};
@@ -84,9 +82,8 @@ START_TEST(listings_agree_only_if_every_slot_has_the_same_owner)
     }
     ck_assert_int_eq(owners[0] == owners[1], _i == 0);
 }
-END_TEST
 
-START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
+TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks, .loops = 7)
 {
     static const struct {
         char id;
@@ -115,10 +112,9 @@ START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
         replicas[_i].flags[0] == 's' ? HS_GUARD_DOUBT_REPLICAS : HS_GUARD_DOUBT_NEWCOMER;
     ck_assert_uint_eq(l->doubts[0].flags, replicas[_i].is_doubted ? flag : 0);
 }
-END_TEST
 
 /* A refusal lets a member guard trust masters on first use, so a stranger must not cause one. */
-START_TEST(a_refused_listing_counts_only_from_a_shard_member)
+TEST(a_refused_listing_counts_only_from_a_shard_member, .loops = 2)
 {
     static const char denial[] = "NOPERM this user has no permissions";
     look();
@@ -128,20 +124,5 @@ START_TEST(a_refused_listing_counts_only_from_a_shard_member)
         p, &c, &(struct hs_reply){.type = HS_REPLY_ERROR, .text = denial, .n = strlen(denial)});
     ck_assert_int_eq(p->trust.is_listing_refused, _i);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("guard_io_redirects");
-    TCase *t = tcase_create("dead_ends");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot, 0,
-                        (int)(sizeof(rows) / sizeof(rows[0])));
-    tcase_add_test(t, a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end);
-    tcase_add_loop_test(t, listings_agree_only_if_every_slot_has_the_same_owner, 0, 4);
-    tcase_add_loop_test(t, a_listing_names_a_master_with_a_running_replica_that_the_view_lacks, 0,
-                        7);
-    tcase_add_loop_test(t, a_refused_listing_counts_only_from_a_shard_member, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_world.h"
 
-START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
+TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now, .loops = 5)
 {
     static const struct {
         const char *reply;
@@ -32,10 +32,9 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
     close(fd);
     close(listener);
 }
-END_TEST
 
 /* Or the other guards would call its master failed, which stops all shards. */
-START_TEST(a_replica_whose_connection_ended_has_not_refused_an_order)
+TEST(a_replica_whose_connection_ended_has_not_refused_an_order)
 {
     look();
     hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
@@ -49,9 +48,8 @@ START_TEST(a_replica_whose_connection_ended_has_not_refused_an_order)
     guard_io_act(p, &note); /* as in the same step: nobody was told */
     ck_assert_uint_eq(atomic_load(&p->counters[HS_GUARD_IO_TOLD]), 0);
 }
-END_TEST
 
-START_TEST(a_guard_that_refuses_us_is_a_guard_all_the_same)
+TEST(a_guard_that_refuses_us_is_a_guard_all_the_same, .loops = 5)
 {
     static const struct {
         const char *reply;
@@ -81,10 +79,9 @@ START_TEST(a_guard_that_refuses_us_is_a_guard_all_the_same)
     close(fd);
     close(listener);
 }
-END_TEST
 
 /* It would follow an order that has been given up since. */
-START_TEST(a_replica_is_told_until_when_its_order_holds)
+TEST(a_replica_is_told_until_when_its_order_holds, .loops = 5)
 {
     static const struct {
         const char *clock, *order, *reply, *refusal;
@@ -124,7 +121,6 @@ START_TEST(a_replica_is_told_until_when_its_order_holds)
     close(fd);
     close(listener);
 }
-END_TEST
 
 static struct hs_guard_settings read_users(const char *first, const char *second)
 {
@@ -144,7 +140,7 @@ static struct hs_guard_settings read_users(const char *first, const char *second
     return p->lanes[c.node].status.settings;
 }
 
-START_TEST(users_are_compared_by_name_and_password)
+TEST(users_are_compared_by_name_and_password, .loops = 5)
 {
     static const struct {
         const char *first, *second;
@@ -164,7 +160,6 @@ START_TEST(users_are_compared_by_name_and_password)
     ck_assert_uint_eq(other.users_n, rows[_i].n);
     ck_assert((other.users == users) == rows[_i].is_same);
 }
-END_TEST
 
 /* A second later, that member reports its offset. Returns for how long it has been stuck. */
 static int64_t report_offset(uint32_t member, int offset)
@@ -181,7 +176,7 @@ static int64_t report_offset(uint32_t member, int offset)
     return p->servers[c.node].replication.stuck_ms;
 }
 
-START_TEST(a_replica_is_stuck_only_while_it_stands_still_behind_its_master)
+TEST(a_replica_is_stuck_only_while_it_stands_still_behind_its_master)
 {
     enum { REPLICA = GUARD };
     topo->nodes[REPLICA].flags = HS_NODE_SLAVE;
@@ -196,9 +191,8 @@ START_TEST(a_replica_is_stuck_only_while_it_stands_still_behind_its_master)
     for (int offset = 11; offset < 14; offset++)
         ck_assert_int_eq(report_offset(REPLICA, offset), 0);
 }
-END_TEST
 
-START_TEST(info_shows_whether_a_master_has_keys_to_evict_and_replicas)
+TEST(info_shows_whether_a_master_has_keys_to_evict_and_replicas, .loops = 4)
 {
     static const char *const texts[] = {
         "# Server\r\nmaxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
@@ -214,25 +208,5 @@ START_TEST(info_shows_whether_a_master_has_keys_to_evict_and_replicas)
     ck_assert_int_eq(p->servers[c.node].has_nothing_to_evict, _i < 2);
     ck_assert_int_eq(p->servers[c.node].has_no_replicas, _i < 3);
 }
-END_TEST
 
-static Suite *suite(void)
-{
-    Suite *s = suite_create("probe_answers");
-    TCase *t = tcase_create("answers");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, a_server_that_gives_no_info_is_told_from_one_that_cannot_now, 0, 5);
-    tcase_add_test(t, a_replica_whose_connection_ended_has_not_refused_an_order);
-    tcase_add_loop_test(t, a_guard_that_refuses_us_is_a_guard_all_the_same, 0, 5);
-    tcase_add_loop_test(t, a_replica_is_told_until_when_its_order_holds, 0, 5);
-    tcase_add_loop_test(t, users_are_compared_by_name_and_password, 0, 5);
-    tcase_add_test(t, a_replica_is_stuck_only_while_it_stands_still_behind_its_master);
-    tcase_add_loop_test(t, info_shows_whether_a_master_has_keys_to_evict_and_replicas, 0, 4);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -21,7 +21,7 @@ static void flush(struct hs_guard_io *p)
     guard_io_state_flush(p, (hs_mono){INT64_MAX});
 }
 
-START_TEST(a_pause_keeps_its_number_and_none_has_no_number)
+TEST(a_pause_keeps_its_number_and_none_has_no_number, .loops = 3)
 {
     static const struct {
         const char *line;
@@ -45,7 +45,6 @@ START_TEST(a_pause_keeps_its_number_and_none_has_no_number)
     hs_guard_io_destroy(p);
     unlink(state_file);
 }
-END_TEST
 
 static struct hs_guard_pause restored_pause(void)
 {
@@ -73,7 +72,7 @@ static const struct {
     {OLDER_RELEASE, 7200, 0, 6}, {OLDER_RELEASE, -7200, 600, 7},
 };
 
-START_TEST(only_a_known_downtime_shortens_a_pause)
+TEST(only_a_known_downtime_shortens_a_pause, .loops = ROWS(clocks))
 {
     struct hs_boot_time now = hs_boot_now();
     int64_t saved_ms = now.wall_ms - clocks[_i].wall_age_s * 1000;
@@ -90,10 +89,9 @@ START_TEST(only_a_known_downtime_shortens_a_pause)
     ck_assert_int_le(pause.left_ms, clocks[_i].left_s * 1000);
     ck_assert_int_ge(pause.left_ms, (clocks[_i].left_s - 4) * 1000);
 }
-END_TEST
 
 /* A reboot would otherwise bring the pause back. */
-START_TEST(the_end_of_a_pause_is_saved)
+TEST(the_end_of_a_pause_is_saved)
 {
     static struct hs_guard_actions actions;
     char text[256] = "";
@@ -110,9 +108,8 @@ START_TEST(the_end_of_a_pause_is_saved)
     ck_assert_msg(strstr(text, " 0 why\n") != NULL, "%s", text);
     ck_assert_int_eq(restored_pause().left_ms, 0);
 }
-END_TEST
 
-START_TEST(recent_elections_are_saved_again_with_the_time_that_is_left)
+TEST(recent_elections_are_saved_again_with_the_time_that_is_left)
 {
     struct hs_guard_elections e;
     FILE *f = fopen(state_file, "w");
@@ -134,9 +131,8 @@ START_TEST(recent_elections_are_saved_again_with_the_time_that_is_left)
     }
     unlink(state_file);
 }
-END_TEST
 
-START_TEST(the_longest_list_of_damage_is_saved_again_whole)
+TEST(the_longest_list_of_damage_is_saved_again_whole)
 {
     static const char *const kinds[] = {"doubted",  "reported",   "evicted",
                                         "rejected", "lacks-keys", "newer"};
@@ -168,10 +164,9 @@ START_TEST(the_longest_list_of_damage_is_saved_again_whole)
     }
     unlink(state_file);
 }
-END_TEST
 
 /* So the last word holds, whichever guard was given it. */
-START_TEST(an_order_is_numbered_by_the_time_it_was_given)
+TEST(an_order_is_numbered_by_the_time_it_was_given)
 {
     static const uint64_t hour_ms = 3600000; /* the clock may be set meanwhile */
     struct hs_guard_state s;
@@ -186,10 +181,9 @@ START_TEST(an_order_is_numbered_by_the_time_it_was_given)
     ck_assert_uint_lt(s.pause.number, (uint64_t)hs_clock().wall.ms + hour_ms);
     hs_guard_io_destroy(p);
 }
-END_TEST
 
 /* A disk that was full has room again. */
-START_TEST(what_could_not_be_written_is_written_later)
+TEST(what_could_not_be_written_is_written_later)
 {
     char dir[] = "/tmp/hearsay-memory-XXXXXX", path[64];
     ck_assert_ptr_nonnull(mkdtemp(dir));
@@ -215,10 +209,9 @@ START_TEST(what_could_not_be_written_is_written_later)
     rmdir(path);
     rmdir(dir);
 }
-END_TEST
 
 /* Opening a FIFO blocks until it has a reader, as a write to a hung disk does. */
-START_TEST(a_hung_disk_does_not_block_the_probe)
+TEST(a_hung_disk_does_not_block_the_probe)
 {
     char dir[] = "/tmp/hearsay-state-XXXXXX", path[64], fifo[72];
     ck_assert_ptr_nonnull(mkdtemp(dir));
@@ -240,22 +233,4 @@ START_TEST(a_hung_disk_does_not_block_the_probe)
     close(fd);
     unlink(fifo);
     rmdir(dir);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("probe_memory");
-    TCase *t = tcase_create("memory");
-    tcase_add_loop_test(t, a_pause_keeps_its_number_and_none_has_no_number, 0, 3);
-    tcase_add_loop_test(t, only_a_known_downtime_shortens_a_pause, 0,
-                        sizeof(clocks) / sizeof(clocks[0]));
-    tcase_add_test(t, the_end_of_a_pause_is_saved);
-    tcase_add_test(t, what_could_not_be_written_is_written_later);
-    tcase_add_test(t, an_order_is_numbered_by_the_time_it_was_given);
-    tcase_add_test(t, a_hung_disk_does_not_block_the_probe);
-    tcase_add_test(t, recent_elections_are_saved_again_with_the_time_that_is_left);
-    tcase_add_test(t, the_longest_list_of_damage_is_saved_again_whole);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -17,7 +17,7 @@ static struct hs_guard_settings user(const char *rules)
     return s;
 }
 
-START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
+TEST(acl_rules_may_change_places_only_if_their_meaning_stays, .loops = 5)
 {
     static const struct {
         const char *a, *b;
@@ -35,7 +35,6 @@ START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
     ck_assert_int_eq(a.acl == b.acl, rows[_i].is_same_set);
     ck_assert_int_eq(a.acl_order == b.acl_order, rows[_i].is_same);
 }
-END_TEST
 
 static struct hs_guard_settings with_role(const char *role, const char *rules)
 {
@@ -48,7 +47,7 @@ static struct hs_guard_settings with_role(const char *role, const char *rules)
     return s;
 }
 
-START_TEST(a_user_has_the_rights_of_its_roles)
+TEST(a_user_has_the_rights_of_its_roles)
 {
     const char *app = "user app on nopass -@all role=reader";
     struct hs_guard_settings reads = with_role("role reader ~app:* -@all +@read", app);
@@ -58,20 +57,4 @@ START_TEST(a_user_has_the_rights_of_its_roles)
     ck_assert_uint_eq(with_role("role reader -@all", app).users_n, 0);
     ck_assert_uint_eq(with_role("role a +@all", "user app on nopass -@all").users_n, 0);
     ck_assert_uint_eq(with_role("role a -@all", "user app on nopass role=a,unlisted").users_n, 1);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("guard_io users");
-    TCase *t = tcase_create("reply");
-    tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
-    tcase_add_test(t, a_user_has_the_rights_of_its_roles);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

@@ -61,7 +61,7 @@ static void expire(void)
     now.ms += EXPIRY_MS;
 }
 
-START_TEST(a_promise_waits_for_the_expiry_and_then_for_the_disk)
+TEST(a_promise_waits_for_the_expiry_and_then_for_the_disk)
 {
     start(1);
     renew();
@@ -78,9 +78,8 @@ START_TEST(a_promise_waits_for_the_expiry_and_then_for_the_disk)
     ck_assert_int_eq(renew(), HS_LEASE_REVOKED);
     ck_assert_int_eq(holder(HS_LEASE_DISARM, TERM, 0), HS_LEASE_REVOKED);
 }
-END_TEST
 
-START_TEST(a_renewal_needs_a_recent_stamp_of_this_process)
+TEST(a_renewal_needs_a_recent_stamp_of_this_process)
 {
     start(1);
     holder(HS_LEASE_OFFER, TERM, 0);
@@ -97,9 +96,8 @@ START_TEST(a_renewal_needs_a_recent_stamp_of_this_process)
     start(2);
     ck_assert_int_eq(holder(HS_LEASE_RENEW, TERM, reply.stamp), HS_LEASE_WAIT);
 }
-END_TEST
 
-START_TEST(a_late_renewal_does_not_undo_a_disarm)
+TEST(a_late_renewal_does_not_undo_a_disarm)
 {
     expire();
     ck_assert_int_eq(holder(HS_LEASE_DISARM, TERM, 0), HS_LEASE_YES);
@@ -108,9 +106,8 @@ START_TEST(a_late_renewal_does_not_undo_a_disarm)
     now.ms += EXPIRY_MS;
     ck_assert_int_eq(revoke(G0, 1, 1), HS_LEASE_NO);
 }
-END_TEST
 
-START_TEST(a_higher_term_ends_the_promise)
+TEST(a_higher_term_ends_the_promise, .loops = 2)
 {
     struct hs_node_id master = id(SERVER);
     struct hs_lease_promise promises[HS_LEASE_PROMISES_MAX];
@@ -128,9 +125,8 @@ START_TEST(a_higher_term_ends_the_promise)
     ck_assert_int_eq(holder(HS_LEASE_OFFER, TERM, 0), HS_LEASE_NO);
     ck_assert_uint_eq(reply.term, TERM + 1);
 }
-END_TEST
 
-START_TEST(a_promise_lasts_until_every_claim_is_released_in_order)
+TEST(a_promise_lasts_until_every_claim_is_released_in_order)
 {
     expire();
     revoke(G0, 1, 2);
@@ -145,10 +141,9 @@ START_TEST(a_promise_lasts_until_every_claim_is_released_in_order)
     ck_assert_int_eq(revoke(G0, 1, 2), HS_LEASE_NO); /* it was overtaken by its release */
     ck_assert_int_eq(renew(), HS_LEASE_YES);
 }
-END_TEST
 
 /* The guard's earlier process may have sent an order, or the grantor has forgotten the claims. */
-START_TEST(a_promise_that_outlived_a_restart_ends_only_with_its_term)
+TEST(a_promise_that_outlived_a_restart_ends_only_with_its_term, .loops = 2)
 {
     struct hs_lease_promise promises[HS_LEASE_PROMISES_MAX];
     expire();
@@ -169,9 +164,8 @@ START_TEST(a_promise_that_outlived_a_restart_ends_only_with_its_term)
     ck_assert_int_eq(renew(), HS_LEASE_REVOKED);
     ck_assert_int_eq(holder(HS_LEASE_OFFER, TERM + 1, 0), HS_LEASE_YES);
 }
-END_TEST
 
-START_TEST(full_tables_refuse_until_records_time_out)
+TEST(full_tables_refuse_until_records_time_out)
 {
     start(1);
     for (server = 0; server <= MASTERS; server++)
@@ -189,20 +183,4 @@ START_TEST(full_tables_refuse_until_records_time_out)
     for (int i = 0; i < HS_LEASE_PROMISES_MAX; i++, now.ms += 1000)
         renew();
     ck_assert_uint_eq(hs_lease_grantor_promises(g, kept), HS_LEASE_PROMISES_MAX / 2);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("lease grantor");
-    TCase *t = tcase_create("grantor");
-    tcase_add_test(t, a_promise_waits_for_the_expiry_and_then_for_the_disk);
-    tcase_add_test(t, a_renewal_needs_a_recent_stamp_of_this_process);
-    tcase_add_test(t, a_late_renewal_does_not_undo_a_disarm);
-    tcase_add_loop_test(t, a_higher_term_ends_the_promise, 0, 2);
-    tcase_add_test(t, a_promise_lasts_until_every_claim_is_released_in_order);
-    tcase_add_loop_test(t, a_promise_that_outlived_a_restart_ends_only_with_its_term, 0, 2);
-    tcase_add_test(t, full_tables_refuse_until_records_time_out);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

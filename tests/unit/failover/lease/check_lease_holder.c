@@ -105,16 +105,15 @@ static void arm(void)
     ck_assert_uint_eq(sent.fenced_ms, REOPEN_MS + 2 * LEASE_MS);
 }
 
-START_TEST(most_guards_or_all_witnesses_grant)
+TEST(most_guards_or_all_witnesses_grant, .loops = 4)
 {
     static const uint32_t sets[] = {SET(G0, G2), SET(W0, W1), SET(G0, W0), SET(G1, STRANGER)};
     arm();
     answer(sent, sets[_i], HS_LEASE_YES);
     expect(HS_LEASE_HELD, _i < 2 ? "O" : "");
 }
-END_TEST
 
-START_TEST(a_closed_master_is_closed_again_after_another_node_has_had_its_port)
+TEST(a_closed_master_is_closed_again_after_another_node_has_had_its_port, .loops = 2)
 {
     arm();
     wait_ms(_i == 0 ? LEASE_MS : 1);
@@ -124,9 +123,8 @@ START_TEST(a_closed_master_is_closed_again_after_another_node_has_had_its_port)
     expect(_i == 0 ? HS_LEASE_DISARMING : HS_LEASE_IDLE, _i == 0 ? "Esssss" : "");
     ck_assert(_i != 0 || (sent.verb == HS_LEASE_DISARM && sent.term == TERM));
 }
-END_TEST
 
-START_TEST(an_orphan_is_fenced_if_its_process_is_new_or_its_lease_has_not_ended)
+TEST(an_orphan_is_fenced_if_its_process_is_new_or_its_lease_has_not_ended, .loops = 3)
 {
     struct hs_lease_saved saved = {id(SERVER), TERM - 1, terms(), true, .is_fenced = _i == 1};
     start();
@@ -136,9 +134,8 @@ START_TEST(an_orphan_is_fenced_if_its_process_is_new_or_its_lease_has_not_ended)
     ck_assert_int_eq(strchr(done, 'E') != NULL, _i < 2);
     ck_assert_int_eq(hs_lease_holder_is_in_doubt(h), _i == 2);
 }
-END_TEST
 
-START_TEST(a_doubt_ends_only_while_the_server_runs)
+TEST(a_doubt_ends_only_while_the_server_runs)
 {
     arm();
     report((struct hs_lease_server){.process = HS_LEASE_EXITED, .fence = HS_LEASE_FENCE_BROKEN});
@@ -149,10 +146,9 @@ START_TEST(a_doubt_ends_only_while_the_server_runs)
     wait_ms(601000);
     ck_assert(!hs_lease_holder_is_in_doubt(h));
 }
-END_TEST
 
 /* The agent may not see the exit or the hang for which the master was replaced. */
-START_TEST(withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not)
+TEST(withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not, .loops = 2)
 {
     arm();
     struct hs_lease_reply no = {
@@ -166,9 +162,8 @@ START_TEST(withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not)
     see(SERVER, HS_LEASE_REPLICA);
     ck_assert(!hs_lease_holder_is_in_doubt(h));
 }
-END_TEST
 
-START_TEST(a_grant_counts_until_its_ticket_expires)
+TEST(a_grant_counts_until_its_ticket_expires)
 {
     arm();
     struct hs_lease_request first = sent;
@@ -182,9 +177,8 @@ START_TEST(a_grant_counts_until_its_ticket_expires)
     answer(last, SET(W0, W1), HS_LEASE_YES);
     expect(HS_LEASE_HELD, "OE");
 }
-END_TEST
 
-START_TEST(a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp)
+TEST(a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp)
 {
     arm();
     wait_ms((int64_t)3 * LEASE_MS);
@@ -196,9 +190,8 @@ START_TEST(a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp)
     answer(sent, SET(G0, G1), HS_LEASE_YES);
     expect(HS_LEASE_HELD, "OE");
 }
-END_TEST
 
-START_TEST(slow_grants_do_not_arm)
+TEST(slow_grants_do_not_arm)
 {
     offer();
     struct hs_lease_request first = sent;
@@ -209,9 +202,8 @@ START_TEST(slow_grants_do_not_arm)
     advise(G0);
     expect(HS_LEASE_IDLE, NULL);
 }
-END_TEST
 
-START_TEST(a_stop_lifts_the_fence_only_with_a_quorum)
+TEST(a_stop_lifts_the_fence_only_with_a_quorum)
 {
     arm();
     struct hs_lease_request renewal = sent;
@@ -224,9 +216,8 @@ START_TEST(a_stop_lifts_the_fence_only_with_a_quorum)
     advise(G0);
     expect(HS_LEASE_IDLE, "L");
 }
-END_TEST
 
-START_TEST(a_replica_or_another_node_is_not_fenced)
+TEST(a_replica_or_another_node_is_not_fenced, .loops = 2)
 {
     arm();
     see(SERVER, HS_LEASE_ROLE_UNKNOWN);
@@ -235,17 +226,15 @@ START_TEST(a_replica_or_another_node_is_not_fenced)
     advise(G0);
     expect(HS_LEASE_IDLE, "L");
 }
-END_TEST
 
-START_TEST(a_grantor_that_has_ended_the_term_makes_the_holder_disarm)
+TEST(a_grantor_that_has_ended_the_term_makes_the_holder_disarm)
 {
     arm();
     answer(sent, SET(G0, G0), HS_LEASE_NO);
     expect(HS_LEASE_DISARMING, "sssss");
 }
-END_TEST
 
-START_TEST(an_overdue_fence_ends_only_without_slots_or_with_agent_fence_no)
+TEST(an_overdue_fence_ends_only_without_slots_or_with_agent_fence_no, .loops = 3)
 {
     start();
     step((struct hs_lease_event){.type = HS_LEASE_EV_RESTORE, .left_ms = 3000});
@@ -258,9 +247,8 @@ START_TEST(an_overdue_fence_ends_only_without_slots_or_with_agent_fence_no)
     expect(_i == 0 ? HS_LEASE_DISARMING : HS_LEASE_IDLE, _i == 0 ? "E" : "L");
     ck_assert_uint_eq(hs_lease_holder_saved(h)->term, _i == 0 ? 0 : TERM);
 }
-END_TEST
 
-START_TEST(new_rules_are_brought_to_the_holders_state)
+TEST(new_rules_are_brought_to_the_holders_state)
 {
     start();
     step((struct hs_lease_event){.type = HS_LEASE_EV_RULES});
@@ -276,9 +264,8 @@ START_TEST(new_rules_are_brought_to_the_holders_state)
     step((struct hs_lease_event){.type = HS_LEASE_EV_RULES});
     expect(HS_LEASE_DISARMING, "E");
 }
-END_TEST
 
-START_TEST(a_lease_of_missed_renewals_by_one_quorum_ends_the_term)
+TEST(a_lease_of_missed_renewals_by_one_quorum_ends_the_term, .loops = 3)
 {
     static const uint32_t sets[] = {SET(G0, G1) | SET(W0, W0), SET(G0, G0) | SET(W0, W1),
                                     SET(G0, G2) | SET(W0, W1)};
@@ -290,9 +277,8 @@ START_TEST(a_lease_of_missed_renewals_by_one_quorum_ends_the_term)
     }
     expect(_i < 2 ? HS_LEASE_DISARMING : HS_LEASE_HELD, NULL);
 }
-END_TEST
 
-START_TEST(lost_terms_are_taken_only_for_the_term_in_the_kernel)
+TEST(lost_terms_are_taken_only_for_the_term_in_the_kernel)
 {
     arm();
     step((struct hs_lease_event){.type = HS_LEASE_EV_STOP});
@@ -314,9 +300,8 @@ START_TEST(lost_terms_are_taken_only_for_the_term_in_the_kernel)
     answer(sent, SET(G0, G1), HS_LEASE_YES);
     expect(HS_LEASE_IDLE, "L");
 }
-END_TEST
 
-START_TEST(every_cause_and_cover_has_its_own_words)
+TEST(every_cause_and_cover_has_its_own_words)
 {
     for (enum hs_lease_cause a = 0; a < HS_LEASE_CAUSES; a++)
         for (enum hs_lease_cause b = 0; b < a; b++)
@@ -327,38 +312,9 @@ START_TEST(every_cause_and_cover_has_its_own_words)
             ck_assert_str_ne(hs_lease_cover_text(a), hs_lease_cover_text(b));
         }
 }
-END_TEST
 
 /* Agents and guards of different releases must agree on it. */
-START_TEST(a_run_is_named_by_fnv_1a)
+TEST(a_run_is_named_by_fnv_1a)
 {
     ck_assert_uint_eq(hs_hash("a", 1), 0xaf63dc4c8601ec8cu);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("lease holder");
-    TCase *t = tcase_create("holder");
-    tcase_add_loop_test(t, most_guards_or_all_witnesses_grant, 0, 4);
-    tcase_add_test(t, a_grant_counts_until_its_ticket_expires);
-    tcase_add_loop_test(t, an_orphan_is_fenced_if_its_process_is_new_or_its_lease_has_not_ended, 0,
-                        3);
-    tcase_add_test(t, a_doubt_ends_only_while_the_server_runs);
-    tcase_add_loop_test(t, withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not, 0, 2);
-    tcase_add_test(t, a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp);
-    tcase_add_test(t, slow_grants_do_not_arm);
-    tcase_add_test(t, a_stop_lifts_the_fence_only_with_a_quorum);
-    tcase_add_loop_test(t, a_replica_or_another_node_is_not_fenced, 0, 2);
-    tcase_add_test(t, a_grantor_that_has_ended_the_term_makes_the_holder_disarm);
-    tcase_add_loop_test(t, an_overdue_fence_ends_only_without_slots_or_with_agent_fence_no, 0, 3);
-    tcase_add_test(t, new_rules_are_brought_to_the_holders_state);
-    tcase_add_loop_test(t, a_lease_of_missed_renewals_by_one_quorum_ends_the_term, 0, 3);
-    tcase_add_test(t, lost_terms_are_taken_only_for_the_term_in_the_kernel);
-    tcase_add_test(t, every_cause_and_cover_has_its_own_words);
-    tcase_add_loop_test(t, a_closed_master_is_closed_again_after_another_node_has_had_its_port, 0,
-                        2);
-    tcase_add_test(t, a_run_is_named_by_fnv_1a);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -45,7 +45,7 @@ static struct hs_reply exchange(char out[HS_CHANNEL_SIGNATURE_LEN + 7])
     return (struct hs_reply){.type = HS_REPLY_BULK, .text = out, .n = HS_CHANNEL_SIGNATURE_LEN + 7};
 }
 
-START_TEST(a_request_and_its_reply_are_valid_once)
+TEST(a_request_and_its_reply_are_valid_once)
 {
     char bytes[HS_CHANNEL_SIGNATURE_LEN + 7];
     struct hs_arg text;
@@ -57,9 +57,8 @@ START_TEST(a_request_and_its_reply_are_valid_once)
     accept_hello(); /* a replay of the whole connection */
     ck_assert(!verify());
 }
-END_TEST
 
-START_TEST(an_error_between_pipelined_replies_keeps_their_order)
+TEST(an_error_between_pipelined_replies_keeps_their_order)
 {
     char bytes[HS_CHANNEL_SIGNATURE_LEN + 7];
     struct hs_arg text;
@@ -69,9 +68,8 @@ START_TEST(an_error_between_pipelined_replies_keeps_their_order)
     ck_assert_int_eq(hs_channel_reply(&asker, key, &error, &text), HS_CHANNEL_UNSERVED);
     ck_assert_int_eq(hs_channel_reply(&asker, key, &second, &text), HS_CHANNEL_OK);
 }
-END_TEST
 
-START_TEST(a_signature_that_was_made_for_anything_else_is_refused)
+TEST(a_signature_that_was_made_for_anything_else_is_refused, .loops = 8)
 {
     if (_i == 0) /* relayed by the node that it was meant for */
         asker.answerer = ids[2];
@@ -90,9 +88,8 @@ START_TEST(a_signature_that_was_made_for_anything_else_is_refused)
         command.args[3].n--;
     ck_assert(!verify());
 }
-END_TEST
 
-START_TEST(an_unsigned_reply_counts_only_without_a_key)
+TEST(an_unsigned_reply_counts_only_without_a_key)
 {
     struct hs_arg text;
     struct hs_reply plain = {.type = HS_REPLY_BULK, .text = granted.p, .n = granted.n};
@@ -103,24 +100,10 @@ START_TEST(an_unsigned_reply_counts_only_without_a_key)
     ck_assert_int_eq(hs_channel_reply(&asker, "", &plain, &text), HS_CHANNEL_OK);
     ck_assert_uint_eq(text.n, granted.n);
 }
-END_TEST
 
-START_TEST(a_node_does_not_open_a_channel_to_itself)
+TEST(a_node_does_not_open_a_channel_to_itself)
 {
     ck_assert(!hs_channel_accept(&answerer, &ids[0], &hello.args[3], &hello.args[4]));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("channel");
-    TCase *t = tcase_create("signatures");
-    tcase_add_checked_fixture(t, setup, NULL);
-    tcase_add_test(t, a_request_and_its_reply_are_valid_once);
-    tcase_add_test(t, an_error_between_pipelined_replies_keeps_their_order);
-    tcase_add_loop_test(t, a_signature_that_was_made_for_anything_else_is_refused, 0, 8);
-    tcase_add_test(t, an_unsigned_reply_counts_only_without_a_key);
-    tcase_add_test(t, a_node_does_not_open_a_channel_to_itself);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

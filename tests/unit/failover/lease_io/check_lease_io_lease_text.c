@@ -18,7 +18,7 @@ static void fill(struct hs_lease_terms *t)
         memset(t->grantors[i].hex, 'a' + i, HS_ID_LEN);
 }
 
-START_TEST(the_longest_request_keeps_every_field)
+TEST(the_longest_request_keeps_every_field)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_request got,
@@ -49,10 +49,9 @@ START_TEST(the_longest_request_keeps_every_field)
     ck_assert_mem_eq(&got.server, &q.server, HS_ID_LEN);
     ck_assert_mem_eq(&got.terms, &q.terms, sizeof(q.terms));
 }
-END_TEST
 
 /* The text is the protocol between releases. */
-START_TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
+TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
 {
     static const char line[] =
         "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1 1";
@@ -66,10 +65,9 @@ START_TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
     ck_assert(r.source_port == 40000 && r.is_cut_off && r.is_unreplaced);
     ck_assert_str_eq(hs_channel_put_reply(&r, text).p, line);
 }
-END_TEST
 
 /* A stored lease of 1.2.1 has no flaw, and a later release may know more flaws. */
-START_TEST(a_missing_or_unknown_flaw_reads_as_none)
+TEST(a_missing_or_unknown_flaw_reads_as_none, .loops = 2)
 {
     static const char line[] =
         "lease report guard " A " - 7 0 0 0 0 0 0 0 0 master running 5 broken 1 99";
@@ -77,7 +75,6 @@ START_TEST(a_missing_or_unknown_flaw_reads_as_none)
     ck_assert(hs_channel_get_request((struct hs_arg){line, strlen(line) - 3 * (size_t)_i}, &q));
     ck_assert(q.state.fence == HS_LEASE_FENCE_BROKEN && q.state.flaw == HS_LEASE_FLAW_NONE);
 }
-END_TEST
 
 static const char *const invalid[] = {
     "",
@@ -94,21 +91,8 @@ static const char *const invalid[] = {
     "lease renew guard " A " - 7 8 9 0 0 0 0 5 - - - - - yes",
 };
 
-START_TEST(invalid_text_is_refused)
+TEST(invalid_text_is_refused, .loops = ROWS(invalid))
 {
     struct hs_lease_reply r;
     ck_assert(!hs_channel_get_reply((struct hs_arg){invalid[_i], strlen(invalid[_i])}, &r));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("channel_lease_text");
-    TCase *t = tcase_create("text");
-    tcase_add_test(t, the_longest_request_keeps_every_field);
-    tcase_add_test(t, a_reply_has_a_fixed_text_and_may_gain_fields);
-    tcase_add_loop_test(t, a_missing_or_unknown_flaw_reads_as_none, 0, 2);
-    tcase_add_loop_test(t, invalid_text_is_refused, 0, sizeof(invalid) / sizeof(invalid[0]));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

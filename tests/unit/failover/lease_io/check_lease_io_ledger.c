@@ -98,7 +98,7 @@ static bool is_revoked(char master)
     return ask(HS_LEASE_RENEW, master) == HS_LEASE_REVOKED;
 }
 
-START_TEST(a_confirmed_revocation_survives_restarts)
+TEST(a_confirmed_revocation_survives_restarts)
 {
     let_expire('a');
     ck_assert(save());
@@ -110,10 +110,9 @@ START_TEST(a_confirmed_revocation_survives_restarts)
     ck_assert(is_revoked('a'));
     ck_assert(!is_revoked('b'));
 }
-END_TEST
 
 /* The first save creates the file, so the third goes to the second slot. */
-START_TEST(a_torn_write_leaves_the_previous_promises)
+TEST(a_torn_write_leaves_the_previous_promises)
 {
     let_expire('a');
     save();
@@ -127,9 +126,8 @@ START_TEST(a_torn_write_leaves_the_previous_promises)
     ck_assert(is_revoked('a'));
     ck_assert(!is_revoked('b'));
 }
-END_TEST
 
-START_TEST(nothing_is_confirmed_until_the_disk_works_again)
+TEST(nothing_is_confirmed_until_the_disk_works_again)
 {
     ck_assert(unlink(path) == 0 && rmdir(dir) == 0);
     let_expire('a');
@@ -142,17 +140,5 @@ START_TEST(nothing_is_confirmed_until_the_disk_works_again)
     ck_assert_int_eq(hs_ledger_error(ledger), 0);
     ck_assert_int_eq(ask(HS_LEASE_REVOKE, 'a'), HS_LEASE_YES);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("ledger");
-    TCase *t = tcase_create("promises");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_set_timeout(t, 60); /* the disk may be busy */
-    tcase_add_test(t, a_confirmed_revocation_survives_restarts);
-    tcase_add_test(t, a_torn_write_leaves_the_previous_promises);
-    tcase_add_test(t, nothing_is_confirmed_until_the_disk_works_again);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60); /* the disk may be busy */

@@ -87,7 +87,7 @@ static char owner(uint32_t slot)
     return ix == HS_TOPO_NONE ? '-' : last->topo->nodes[ix].id.hex[0];
 }
 
-START_TEST(one_server_is_enough_to_show_a_failover)
+TEST(one_server_is_enough_to_show_a_failover)
 {
     COMBINE("b:" HEALTHY, "c:" HEALTHY, "d:" HEALTHY);
     COMBINE("b:" HEALTHY, "c:" HEALTHY, "d:" FAILED_OVER);
@@ -96,9 +96,8 @@ START_TEST(one_server_is_enough_to_show_a_failover)
     ck_assert_uint_eq(node('d')->config_epoch, 4);
     ck_assert_int_eq(node('a')->flags, HS_NODE_MASTER); /* one FAIL in three is no majority */
 }
-END_TEST
 
-START_TEST(the_old_master_cannot_undo_a_failover_even_when_only_it_answers)
+TEST(the_old_master_cannot_undo_a_failover_even_when_only_it_answers)
 {
     COMBINE("a:" HEALTHY, "b:" FAILED_OVER, "c:" FAILED_OVER);
     ck_assert_int_eq(owner(0), 'd');
@@ -109,9 +108,8 @@ START_TEST(the_old_master_cannot_undo_a_failover_even_when_only_it_answers)
     ck_assert_int_eq(owner(0), 'd');
     ck_assert_uint_eq(node('d')->config_epoch, 4);
 }
-END_TEST
 
-START_TEST(an_epoch_that_no_connected_server_knows_expires)
+TEST(an_epoch_that_no_connected_server_knows_expires)
 {
     COMBINE("b:" HEALTHY, "c:" HEALTHY, "d:" FAILED_OVER);
     COMBINE("b:" HEALTHY, "c:" HEALTHY);
@@ -120,9 +118,8 @@ START_TEST(an_epoch_that_no_connected_server_knows_expires)
     COMBINE("b:" HEALTHY, "c:" HEALTHY);
     ck_assert_int_eq(owner(0), 'a');
 }
-END_TEST
 
-START_TEST(a_slot_moves_to_a_lower_epoch_despite_a_stale_server)
+TEST(a_slot_moves_to_a_lower_epoch_despite_a_stale_server)
 {
 #define MOVED "a master - 1 0-100; d slave a 1; b master - 2 101-199; c master - 3 200-16383"
     COMBINE("a:" HEALTHY, "c:" HEALTHY, "d:" HEALTHY);
@@ -132,9 +129,8 @@ START_TEST(a_slot_moves_to_a_lower_epoch_despite_a_stale_server)
     ck_assert_int_eq(owner(100), 'a');
     ck_assert_int_eq(owner(101), 'b');
 }
-END_TEST
 
-START_TEST(a_slot_that_its_owner_gave_up_is_unassigned)
+TEST(a_slot_that_its_owner_gave_up_is_unassigned)
 {
     COMBINE("a:a master - 1 1-99; d slave a 1; " REST, "b:" HEALTHY, "c:" HEALTHY);
     ck_assert_int_eq(owner(0), '-');
@@ -142,9 +138,8 @@ START_TEST(a_slot_that_its_owner_gave_up_is_unassigned)
     ck_assert(!last->topo->ok);
     ck_assert(view_is_ok(last->topo, false));
 }
-END_TEST
 
-START_TEST(a_partitioned_server_does_not_vote_on_failures)
+TEST(a_partitioned_server_does_not_vote_on_failures)
 {
     COMBINE("a:a master - 1 0-99; !d slave,fail a 1; !b master,fail? - 2 100-199;"
             "!c master,fail? - 3 200-16383",
@@ -153,9 +148,8 @@ START_TEST(a_partitioned_server_does_not_vote_on_failures)
     ck_assert_int_eq(node('d')->flags, HS_NODE_SLAVE);
     ck_assert(last->topo->ok);
 }
-END_TEST
 
-START_TEST(the_cluster_is_down_when_all_survivors_miss_most_masters)
+TEST(the_cluster_is_down_when_all_survivors_miss_most_masters)
 {
 #define DOWN \
     "a master - 1 0-99; d slave a 1; !b master,fail? - 2 100-199; !c master,fail? - 3 200-16383"
@@ -166,9 +160,8 @@ START_TEST(the_cluster_is_down_when_all_survivors_miss_most_masters)
     ck_assert_int_eq(node('b')->pfail_ms, now.wall.ms);
     ck_assert_int_eq(node('b')->link_to_ms, 0);
 }
-END_TEST
 
-START_TEST(one_server_neither_drops_nor_resurrects_a_node)
+TEST(one_server_neither_drops_nor_resurrects_a_node)
 {
 #define WITHOUT_D "a master - 1 0-99; " REST
     COMBINE("a:" HEALTHY, "b:" HEALTHY);
@@ -184,17 +177,15 @@ START_TEST(one_server_neither_drops_nor_resurrects_a_node)
     COMBINE("c:" HEALTHY);
     ck_assert_ptr_nonnull(node('d'));
 }
-END_TEST
 
-START_TEST(a_server_is_the_authority_for_its_own_role)
+TEST(a_server_is_the_authority_for_its_own_role)
 {
     COMBINE("a:" HEALTHY, "b:" HEALTHY, "d:a master - 1 0-99; d slave,nofailover b 2; " REST);
     ck_assert_int_eq(node('d')->flags, HS_NODE_SLAVE | HS_NODE_NOFAILOVER);
     ck_assert_ptr_eq(&last->topo->nodes[node('d')->master], node('b'));
 }
-END_TEST
 
-START_TEST(open_slots_come_from_both_ends_and_times_do_not_change_the_digest)
+TEST(open_slots_come_from_both_ends_and_times_do_not_change_the_digest)
 {
     const char *source = "a:a master - 1 0-99 [7->-" ID_B "]; " REST;
     const char *target = "b:a master - 1 0-99; b master - 2 100-199 [7-<-" ID_A "];"
@@ -207,7 +198,6 @@ START_TEST(open_slots_come_from_both_ends_and_times_do_not_change_the_digest)
     COMBINE(target, source);
     ck_assert_uint_eq(last->digest, digest);
 }
-END_TEST
 
 static const struct {
     const char *view;
@@ -220,14 +210,13 @@ static const struct {
     {"d:d slave e 1; e master - 1 0-9; f master - 2 10-16383", RELATION_FOREIGN},
 };
 
-START_TEST(a_cluster_is_recognized_by_its_node_ids)
+TEST(a_cluster_is_recognized_by_its_node_ids, .loops = ROWS(relations))
 {
     COMBINE("a:" HEALTHY);
     struct view *v = view_of(relations[_i].view);
     ck_assert_int_eq(view_relation(last, v), relations[_i].relation);
     view_destroy(v);
 }
-END_TEST
 
 #define PLAIN " :1@1 master - 0 0 0 connected\n"
 
@@ -247,42 +236,18 @@ static const struct {
     {ID_A PLAIN ID_B PLAIN, "line 2: more nodes than cluster-nodes-max allows"},
 };
 
-START_TEST(a_line_is_read_or_refused_with_its_reason)
+TEST(a_line_is_read_or_refused_with_its_reason, .loops = ROWS(lines))
 {
     last = view_parse(lines[_i].line, strlen(lines[_i].line), 1, why);
     ck_assert_str_eq(last != NULL ? last->topo->nodes[0].ip : why, lines[_i].ip_or_why);
 }
-END_TEST
 
-START_TEST(zones_are_read_from_cluster_shards)
+TEST(zones_are_read_from_cluster_shards)
 {
     static const char shard[] = "*2\r\n$5\r\nnodes\r\n*1\r\n*4\r\n$2\r\nid\r\n$40\r\n" ID_A
                                 "\r\n$17\r\navailability-zone\r\n$4\r\neu-1\r\n";
     last = view_zones((struct hs_reply){HS_REPLY_ARRAY, shard, strlen(shard), 1, false}, 10);
     ck_assert_str_eq(node('a')->zone, "eu-1");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("monitor_view");
-    TCase *c = tcase_create("all");
-    tcase_add_checked_fixture(c, setup, teardown);
-    tcase_add_test(c, one_server_is_enough_to_show_a_failover);
-    tcase_add_test(c, the_old_master_cannot_undo_a_failover_even_when_only_it_answers);
-    tcase_add_test(c, an_epoch_that_no_connected_server_knows_expires);
-    tcase_add_test(c, a_slot_moves_to_a_lower_epoch_despite_a_stale_server);
-    tcase_add_test(c, a_slot_that_its_owner_gave_up_is_unassigned);
-    tcase_add_test(c, a_partitioned_server_does_not_vote_on_failures);
-    tcase_add_test(c, the_cluster_is_down_when_all_survivors_miss_most_masters);
-    tcase_add_test(c, one_server_neither_drops_nor_resurrects_a_node);
-    tcase_add_test(c, a_server_is_the_authority_for_its_own_role);
-    tcase_add_test(c, open_slots_come_from_both_ends_and_times_do_not_change_the_digest);
-    tcase_add_loop_test(c, a_cluster_is_recognized_by_its_node_ids, 0,
-                        sizeof(relations) / sizeof(relations[0]));
-    tcase_add_loop_test(c, a_line_is_read_or_refused_with_its_reason, 0,
-                        sizeof(lines) / sizeof(lines[0]));
-    tcase_add_test(c, zones_are_read_from_cluster_shards);
-    suite_add_tcase(s, c);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -87,7 +87,7 @@ static const char *assess(void)
 
 #define ck_says(words) ck_assert_msg(strstr(assess(), words) != NULL, "not in \"%s\"", assess())
 
-START_TEST(codes_are_unique_and_in_the_order_of_their_severity)
+TEST(codes_are_unique_and_in_the_order_of_their_severity)
 {
     for (enum hs_health_code c = 1; c < HS_HEALTH_CODES; c++) {
         ck_assert_int_le(hs_health_severity(c - 1), hs_health_severity(c));
@@ -95,9 +95,8 @@ START_TEST(codes_are_unique_and_in_the_order_of_their_severity)
             ck_assert_str_ne(hs_health_code_name(c), hs_health_code_name(other));
     }
 }
-END_TEST
 
-START_TEST(the_check_fails_for_one_hopeless_shard_or_if_none_is_protected)
+TEST(the_check_fails_for_one_hopeless_shard_or_if_none_is_protected)
 {
     servers[0].hold = servers[1].hold = servers[2].hold = HS_GUARD_DIFFERS;
     ck_says("healthy; -");
@@ -108,16 +107,14 @@ START_TEST(the_check_fails_for_one_hopeless_shard_or_if_none_is_protected)
     servers[2].hold = HS_GUARD_NO_ROUTE;
     ck_says("no-candidate");
 }
-END_TEST
 
-START_TEST(a_silent_master_is_not_reported_as_exited)
+TEST(a_silent_master_is_not_reported_as_exited)
 {
     facts.crashes = &(struct hs_health_crash){topo->nodes[0].id, 0, HS_HEALTH_GIVEN_UP};
     facts.crashes_n = 1;
     ck_says("may still run");
     ck_assert_int_eq(nodes[0].state, HS_HEALTH_NODE_UNREACHABLE);
 }
-END_TEST
 
 static const struct {
     struct hs_guard_io_server io;
@@ -147,7 +144,7 @@ static const struct {
      "NOREPLICAS"},
 };
 
-START_TEST(a_master_that_gives_clients_errors_does_not_serve_its_slots)
+TEST(a_master_that_gives_clients_errors_does_not_serve_its_slots, .loops = ROWS(refusals))
 {
     servers[1].io = refusals[_i].io;
     servers[1].io.replication.is_known = true;
@@ -160,9 +157,8 @@ START_TEST(a_master_that_gives_clients_errors_does_not_serve_its_slots)
     ck_assert_int_eq(nodes[1].state, HS_HEALTH_NODE_REFUSING);
     ck_assert_uint_eq(report.slots_unavailable, 5461);
 }
-END_TEST
 
-START_TEST(an_expired_lease_outweighs_a_master_that_answers)
+TEST(an_expired_lease_outweighs_a_master_that_answers)
 {
     servers[0].cover = (struct hs_guard_cover){.cover = HS_LEASE_COVER_EXPIRED, .opens_in_ms = 1};
     ck_says("degraded; lease-expired");
@@ -173,9 +169,8 @@ START_TEST(an_expired_lease_outweighs_a_master_that_answers)
     servers[3].cover.opens_in_ms = 0;
     ck_says("healthy; -");
 }
-END_TEST
 
-START_TEST(silence_counts_unless_the_guard_may_not_ask)
+TEST(silence_counts_unless_the_guard_may_not_ask)
 {
     servers[0].answers = false;
     ck_says("degraded; master-down: master 10.0.0.1:7000 does not answer this guard");
@@ -184,9 +179,8 @@ START_TEST(silence_counts_unless_the_guard_may_not_ask)
     servers[0].io.link = servers[1].io.link = HS_GUARD_IO_LINK_NEEDS_TLS;
     ck_says("healthy; master-silent");
 }
-END_TEST
 
-START_TEST(a_replica_counts_only_while_it_replicates)
+TEST(a_replica_counts_only_while_it_replicates)
 {
     servers[3].io.replication.offset = 60;
     ck_says("healthy; -");
@@ -202,9 +196,8 @@ START_TEST(a_replica_counts_only_while_it_replicates)
     ck_says("master-down");
     ck_assert_uint_eq(report.counts[HS_HEALTH_REPLICATION_DOWN], 0);
 }
-END_TEST
 
-START_TEST(a_replica_that_applies_nothing_is_stalled)
+TEST(a_replica_that_applies_nothing_is_stalled)
 {
     servers[3].io.replication.stuck_ms = 4999;
     ck_says("healthy; -");
@@ -212,9 +205,8 @@ START_TEST(a_replica_that_applies_nothing_is_stalled)
     ck_says("degraded; replication-down");
     ck_says("has applied nothing for 5 s");
 }
-END_TEST
 
-START_TEST(the_master_speaks_for_a_replica_that_the_guard_cannot_read)
+TEST(the_master_speaks_for_a_replica_that_the_guard_cannot_read)
 {
     servers[0].io.has_no_replicas = true;
     ck_says("healthy; -");
@@ -224,9 +216,8 @@ START_TEST(the_master_speaks_for_a_replica_that_the_guard_cannot_read)
     servers[0].io.has_no_replicas = false;
     ck_says("healthy; -");
 }
-END_TEST
 
-START_TEST(a_slot_that_no_master_accepts_is_one_outage)
+TEST(a_slot_that_no_master_accepts_is_one_outage)
 {
     topo->owner[866] = 0;
     for (int i = 0; i < MASTERS; i++)
@@ -239,9 +230,8 @@ START_TEST(a_slot_that_no_master_accepts_is_one_outage)
     ck_says("master-down");
     ck_assert_uint_eq(report.counts[HS_HEALTH_SLOT_UNSERVED], 0);
 }
-END_TEST
 
-START_TEST(guards_that_cannot_act_do_not_make_the_cluster_unhealthy)
+TEST(guards_that_cannot_act_do_not_make_the_cluster_unhealthy)
 {
     members[1].peer.up = false;
     ck_says("healthy; -");
@@ -250,7 +240,6 @@ START_TEST(guards_that_cannot_act_do_not_make_the_cluster_unhealthy)
     guard.state.pause.left_ms = 1;
     ck_says("healthy; guards-paused");
 }
-END_TEST
 
 static const struct {
     uint16_t flags;
@@ -262,7 +251,7 @@ static const struct {
     {0, false, false, false, "unreachable"},      {0, false, false, true, "ok"},
 };
 
-START_TEST(a_node_is_ok_only_without_any_evidence_against_it)
+TEST(a_node_is_ok_only_without_any_evidence_against_it, .loops = ROWS(states))
 {
     const struct hs_health_crash crash = {.id = topo->nodes[1].id};
     facts.crashes = &crash;
@@ -274,9 +263,8 @@ START_TEST(a_node_is_ok_only_without_any_evidence_against_it)
     ck_assert_str_eq(hs_health_state_name(nodes[1].state), states[_i].state);
     ck_assert_int_eq(report.verdict == HS_HEALTH_UNKNOWN, states[_i].is_stale);
 }
-END_TEST
 
-START_TEST(a_member_does_not_wait_for_a_ping_once_both_links_have_closed)
+TEST(a_member_does_not_wait_for_a_ping_once_both_links_have_closed)
 {
     struct hs_topo_node *n = &topo->nodes[1];
     topo->is_monitored = false;
@@ -291,9 +279,8 @@ START_TEST(a_member_does_not_wait_for_a_ping_once_both_links_have_closed)
     n->mesh = HS_TOPO_INDIRECT;
     ck_says("healthy; -");
 }
-END_TEST
 
-START_TEST(each_role_judges_only_what_it_watches)
+TEST(each_role_judges_only_what_it_watches)
 {
     struct hs_health_agent agent = {
         .servers = {{.port = 6379, .is_connected = true}}, .servers_n = 1, .guards_up = 3};
@@ -319,9 +306,8 @@ START_TEST(each_role_judges_only_what_it_watches)
     agent.servers[0].is_closed = true;
     ck_says("degraded; port-closed");
 }
-END_TEST
 
-START_TEST(every_problem_is_counted_and_the_first_of_each_code_are_described)
+TEST(every_problem_is_counted_and_the_first_of_each_code_are_described)
 {
     while (topo->nodes_n < ROOM) {
         add_node(0, 0);
@@ -333,9 +319,8 @@ START_TEST(every_problem_is_counted_and_the_first_of_each_code_are_described)
     ck_assert_ptr_eq(report.problems[HS_HEALTH_ALIKE_MAX].subject, facts.focus);
     ck_assert_int_ne(report.problems[HS_HEALTH_ALIKE_MAX + 1].code, HS_HEALTH_NODE_DOWN);
 }
-END_TEST
 
-START_TEST(a_full_list_keeps_the_most_severe_problems)
+TEST(a_full_list_keeps_the_most_severe_problems)
 {
     struct hs_health_agent agent = {.servers_n = HS_HEALTH_ALIKE_MAX};
     while (topo->nodes_n < ROOM) {
@@ -356,9 +341,8 @@ START_TEST(a_full_list_keeps_the_most_severe_problems)
     ck_assert_uint_gt(report.counts[HS_HEALTH_GUARD_SETTING], 0);
     ck_assert_int_lt(report.problems[report.problems_n - 1].code, HS_HEALTH_GUARD_SETTING);
 }
-END_TEST
 
-START_TEST(a_replica_whose_save_failed_is_named)
+TEST(a_replica_whose_save_failed_is_named)
 {
     bool is_named = false;
     servers[3].io.health.has_disk_error = true;
@@ -367,32 +351,5 @@ START_TEST(a_replica_whose_save_failed_is_named)
         is_named |= strstr(report.problems[i].evidence, ":7003) the last save failed") != NULL;
     ck_assert(is_named);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("health");
-    TCase *t = tcase_create("assess");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, the_check_fails_for_one_hopeless_shard_or_if_none_is_protected);
-    tcase_add_test(t, a_silent_master_is_not_reported_as_exited);
-    tcase_add_test(t, codes_are_unique_and_in_the_order_of_their_severity);
-    tcase_add_loop_test(t, a_master_that_gives_clients_errors_does_not_serve_its_slots, 0,
-                        (int)(sizeof(refusals) / sizeof(refusals[0])));
-    tcase_add_test(t, an_expired_lease_outweighs_a_master_that_answers);
-    tcase_add_test(t, silence_counts_unless_the_guard_may_not_ask);
-    tcase_add_test(t, a_replica_counts_only_while_it_replicates);
-    tcase_add_test(t, a_replica_that_applies_nothing_is_stalled);
-    tcase_add_test(t, the_master_speaks_for_a_replica_that_the_guard_cannot_read);
-    tcase_add_test(t, a_slot_that_no_master_accepts_is_one_outage);
-    tcase_add_test(t, guards_that_cannot_act_do_not_make_the_cluster_unhealthy);
-    tcase_add_loop_test(t, a_node_is_ok_only_without_any_evidence_against_it, 0,
-                        (int)(sizeof(states) / sizeof(states[0])));
-    tcase_add_test(t, a_member_does_not_wait_for_a_ping_once_both_links_have_closed);
-    tcase_add_test(t, each_role_judges_only_what_it_watches);
-    tcase_add_test(t, every_problem_is_counted_and_the_first_of_each_code_are_described);
-    tcase_add_test(t, a_full_list_keeps_the_most_severe_problems);
-    tcase_add_test(t, a_replica_whose_save_failed_is_named);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

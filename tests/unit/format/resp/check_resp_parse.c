@@ -51,7 +51,7 @@ static const char pipeline[] =
     "*3\r\n$0\r\n\r\n$1\r\n*\r\n$12\r\n0123456789ab\r\nquit\n";
 static const char commands[] = "[ECHO][a\r\n];[ping][x y][z];[][*][0123456789ab];[quit];";
 
-START_TEST(every_cut_in_three_gives_the_same_commands)
+TEST(every_cut_in_three_gives_the_same_commands)
 {
     size_t n = sizeof(pipeline) - 1;
     for (size_t a = 0; a <= n; a++) {
@@ -64,19 +64,17 @@ START_TEST(every_cut_in_three_gives_the_same_commands)
         }
     }
 }
-END_TEST
 
-START_TEST(single_bytes_give_the_same_commands)
+TEST(single_bytes_give_the_same_commands)
 {
     for (size_t i = 0; i < sizeof(pipeline) - 1; i++)
         ck_assert_int_eq(feed(pipeline + i, 1), HS_RESP_MORE);
     ck_assert_str_eq(seen, commands);
 }
-END_TEST
 
 /* The buffer fills up while a line is incomplete, so what is left of it moves to
  * the start, and how far it was searched must move with it. */
-START_TEST(moving_an_incomplete_line_loses_nothing)
+TEST(moving_an_incomplete_line_loses_nothing)
 {
     ck_assert(hs_resp_feed(&parser, "p", 1));
     for (int i = 0; i < 2000; i++) {
@@ -88,9 +86,8 @@ START_TEST(moving_an_incomplete_line_loses_nothing)
     }
     ck_assert_uint_le(parser.cap, 512);
 }
-END_TEST
 
-START_TEST(an_idle_parser_holds_no_memory)
+TEST(an_idle_parser_holds_no_memory)
 {
     feed_text("*1\r\n$4\r\nping\r\n");
     ck_assert_ptr_null(parser.buf);
@@ -98,15 +95,13 @@ START_TEST(an_idle_parser_holds_no_memory)
     feed_text("*1\r\n$4\r\npi");
     ck_assert_ptr_nonnull(parser.buf);
 }
-END_TEST
 
-START_TEST(what_is_announced_takes_no_memory)
+TEST(what_is_announced_takes_no_memory)
 {
     ck_assert_int_eq(feed_text("*1048576\r\n$536870912\r\nx"), HS_RESP_MORE);
     ck_assert_uint_lt(parser.cap, 4096);
     ck_assert_uint_lt(parser.args_cap, 64);
 }
-END_TEST
 
 static const struct {
     const char *bytes, *text;
@@ -130,7 +125,7 @@ static const struct {
     {"ping \"a\"b\r\n", "Protocol error: unbalanced quotes in request", false},
 };
 
-START_TEST(bad_bytes_are_named)
+TEST(bad_bytes_are_named, .loops = ROWS(bad))
 {
     char text[128];
     parser.limited = bad[_i].limited;
@@ -139,16 +134,14 @@ START_TEST(bad_bytes_are_named)
     ck_assert_str_eq(text, bad[_i].text);
     ck_assert_uint_eq(n, strlen(text));
 }
-END_TEST
 
-START_TEST(limits_hold_to_the_byte)
+TEST(limits_hold_to_the_byte)
 {
     ck_assert_int_eq(feed_text("*1048576\r\n$536870912\r\n"), HS_RESP_MORE);
     hs_resp_fini(&parser);
     parser.limited = true;
     ck_assert_int_eq(feed_text("*10\r\n$16384\r\n"), HS_RESP_MORE);
 }
-END_TEST
 
 static enum hs_resp_err feed_run(const char *before, size_t n)
 {
@@ -160,7 +153,7 @@ static enum hs_resp_err feed_run(const char *before, size_t n)
     return e;
 }
 
-START_TEST(endless_lines_are_refused)
+TEST(endless_lines_are_refused)
 {
     ck_assert_int_eq(feed_run("", HS_RESP_INLINE_MAX), HS_RESP_MORE);
     ck_assert_int_eq(feed_text("1"), HS_RESP_ERR_TOO_BIG_INLINE);
@@ -169,9 +162,8 @@ START_TEST(endless_lines_are_refused)
     hs_resp_fini(&parser);
     ck_assert_int_eq(feed_run("*1\r\n$", HS_RESP_INLINE_MAX), HS_RESP_ERR_TOO_BIG_BULK_STRING);
 }
-END_TEST
 
-START_TEST(a_big_argument_in_small_pieces_arrives_whole)
+TEST(a_big_argument_in_small_pieces_arrives_whole)
 {
     enum { N = 300000 };
     char piece[100];
@@ -188,9 +180,8 @@ START_TEST(a_big_argument_in_small_pieces_arrives_whole)
     ck_assert_uint_eq(parser.args[1].n, N);
     ck_assert_int_eq(parser.args[1].p[N - 1], 'v');
 }
-END_TEST
 
-START_TEST(what_is_no_error_has_no_text)
+TEST(what_is_no_error_has_no_text)
 {
     const enum hs_resp_err none[] = {HS_RESP_OK, HS_RESP_MORE, HS_RESP_ERR_QUERY_LIMIT + 1,
                                      (enum hs_resp_err)99};
@@ -202,34 +193,30 @@ START_TEST(what_is_no_error_has_no_text)
     }
     ck_assert_uint_eq(hs_resp_err_text(&parser, HS_RESP_OK, NULL, 0), 0);
 }
-END_TEST
 
-START_TEST(a_line_may_end_without_a_carriage_return_and_may_be_nothing_else)
+TEST(a_line_may_end_without_a_carriage_return_and_may_be_nothing_else)
 {
     ck_assert_int_eq(feed_text("\n\r\nping\n"), HS_RESP_MORE);
     ck_assert_str_eq(seen, "[ping];");
 }
-END_TEST
 
-START_TEST(more_than_a_query_may_hold_is_not_taken)
+TEST(more_than_a_query_may_hold_is_not_taken)
 {
     ck_assert(hs_resp_feed(&parser, "x", 1));
     ck_assert(!hs_resp_feed(&parser, "y", HS_RESP_QUERY_MAX));
     ck_assert(hs_resp_feed(&parser, "", 0));
 }
-END_TEST
 
-START_TEST(limited_survives_being_idle)
+TEST(limited_survives_being_idle)
 {
     parser.limited = true;
     feed_text("ping\r\n");
     ck_assert(parser.limited);
 }
-END_TEST
 
 /* Every command is put back when it comes for the first time, and what is fed next
  * makes the buffer grow and move. */
-START_TEST(a_command_that_was_put_back_comes_again_whatever_is_fed_meanwhile)
+TEST(a_command_that_was_put_back_comes_again_whatever_is_fed_meanwhile)
 {
     static const char *const cases[] = {"one \"t w o\"\n", "*2\r\n$5\r\nthree\r\n$0\r\n\r\n"};
     static char big[1200];
@@ -252,18 +239,16 @@ START_TEST(a_command_that_was_put_back_comes_again_whatever_is_fed_meanwhile)
         ck_assert_uint_eq(parser.len, 0);
     }
 }
-END_TEST
 
-START_TEST(an_error_is_given_again_and_nothing_after_it)
+TEST(an_error_is_given_again_and_nothing_after_it)
 {
     feed_text("ping\n*x\r\nping\n");
     ck_assert_str_eq(seen, "[ping];");
     ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_ERR_MULTIBULK_LENGTH);
     ck_assert_int_eq(feed_text("*1\r\n$4\r\nping\r\n"), HS_RESP_ERR_MULTIBULK_LENGTH);
 }
-END_TEST
 
-START_TEST(a_command_may_reach_the_query_limit)
+TEST(a_command_may_reach_the_query_limit)
 {
     parser.query_max = 4 + 7 + 9; /* two lines and the last argument */
     ck_assert_int_eq(
@@ -272,9 +257,8 @@ START_TEST(a_command_may_reach_the_query_limit)
     ck_assert_str_eq(seen, "[ping];[a][123456789];");
     ck_assert_int_eq(feed_text("*2\r\n$1\r\na\r\n$10\r\n"), HS_RESP_ERR_QUERY_LIMIT);
 }
-END_TEST
 
-START_TEST(the_buffer_doubles_only_when_the_kept_bytes_do_not_fit)
+TEST(the_buffer_doubles_only_when_the_kept_bytes_do_not_fit)
 {
     static const size_t steps[][2] = {{512, 512}, {1, 1024}, {1535, 2048}};
     static char line[2048];
@@ -290,10 +274,9 @@ START_TEST(the_buffer_doubles_only_when_the_kept_bytes_do_not_fit)
         ck_assert_uint_eq(parser.cap, steps[i][1]);
     }
 }
-END_TEST
 
 /* A buffer of 4096 bytes shrinks if the kept bytes and 512 more need less than a quarter. */
-START_TEST(trimming_frees_or_shrinks_a_mostly_consumed_buffer)
+TEST(trimming_frees_or_shrinks_a_mostly_consumed_buffer, .loops = 4)
 {
     static const size_t cases[][2] = {{0, 0}, {1, 513}, {511, 1023}, {512, 4096}};
     static char line[3000];
@@ -306,9 +289,8 @@ START_TEST(trimming_frees_or_shrinks_a_mostly_consumed_buffer)
     feed_text("y\n");
     ck_assert_uint_eq(strlen(seen), cases[_i][0] + strlen("[y];"));
 }
-END_TEST
 
-START_TEST(trimming_keeps_an_error)
+TEST(trimming_keeps_an_error)
 {
     ck_assert(hs_resp_feed(&parser, "ping\n", 5));
     ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_OK);
@@ -316,9 +298,8 @@ START_TEST(trimming_keeps_an_error)
     hs_resp_trim(&parser);
     ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_ERR_MEMORY);
 }
-END_TEST
 
-START_TEST(a_command_may_have_any_number_of_one_letter_words)
+TEST(a_command_may_have_any_number_of_one_letter_words, .loops = 2)
 {
     for (size_t n = 1; n <= 40; n++) {
         char head[16];
@@ -333,33 +314,5 @@ START_TEST(a_command_may_have_any_number_of_one_letter_words)
         ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_MORE);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("resp_parse");
-    TCase *t = tcase_create("parse");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, every_cut_in_three_gives_the_same_commands);
-    tcase_add_test(t, single_bytes_give_the_same_commands);
-    tcase_add_test(t, moving_an_incomplete_line_loses_nothing);
-    tcase_add_test(t, an_idle_parser_holds_no_memory);
-    tcase_add_test(t, what_is_announced_takes_no_memory);
-    tcase_add_loop_test(t, bad_bytes_are_named, 0, (int)(sizeof(bad) / sizeof(bad[0])));
-    tcase_add_test(t, limits_hold_to_the_byte);
-    tcase_add_test(t, endless_lines_are_refused);
-    tcase_add_test(t, a_big_argument_in_small_pieces_arrives_whole);
-    tcase_add_test(t, what_is_no_error_has_no_text);
-    tcase_add_test(t, a_line_may_end_without_a_carriage_return_and_may_be_nothing_else);
-    tcase_add_test(t, more_than_a_query_may_hold_is_not_taken);
-    tcase_add_test(t, limited_survives_being_idle);
-    tcase_add_test(t, a_command_that_was_put_back_comes_again_whatever_is_fed_meanwhile);
-    tcase_add_test(t, an_error_is_given_again_and_nothing_after_it);
-    tcase_add_test(t, a_command_may_reach_the_query_limit);
-    tcase_add_test(t, the_buffer_doubles_only_when_the_kept_bytes_do_not_fit);
-    tcase_add_loop_test(t, trimming_frees_or_shrinks_a_mostly_consumed_buffer, 0, 4);
-    tcase_add_test(t, trimming_keeps_an_error);
-    tcase_add_loop_test(t, a_command_may_have_any_number_of_one_letter_words, 0, 2);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

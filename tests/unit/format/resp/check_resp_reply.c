@@ -89,14 +89,13 @@ static const struct {
     {":1\rx", "invalid"},
 };
 
-START_TEST(replies_do_not_depend_on_how_bytes_arrive)
+TEST(replies_do_not_depend_on_how_bytes_arrive, .loops = COUNT(streams))
 {
     for (size_t piece = 1; piece <= 100; piece++)
         ck_assert_str_eq(read_all(streams[_i].bytes, piece, 64), streams[_i].replies);
 }
-END_TEST
 
-START_TEST(the_buffer_grows_with_received_bytes_only)
+TEST(the_buffer_grows_with_received_bytes_only)
 {
     struct hs_reply_reader r;
     struct hs_reply reply;
@@ -118,9 +117,8 @@ START_TEST(the_buffer_grows_with_received_bytes_only)
     ck_assert(hs_reply_starts(&reply, "xxx") && !hs_reply_equals(&reply, "xxx"));
     hs_reply_fini(&r);
 }
-END_TEST
 
-START_TEST(an_endless_line_is_invalid)
+TEST(an_endless_line_is_invalid)
 {
     struct hs_reply_scan s = {0};
     size_t used;
@@ -129,9 +127,8 @@ START_TEST(an_endless_line_is_invalid)
         ck_assert_int_eq(hs_reply_scan(&s, "x", 1, &used), HS_REPLY_MORE);
     ck_assert_int_eq(hs_reply_scan(&s, "x", 1, &used), HS_REPLY_INVALID);
 }
-END_TEST
 
-START_TEST(the_scanner_stops_at_the_end_of_each_reply)
+TEST(the_scanner_stops_at_the_end_of_each_reply)
 {
     struct hs_reply_scan s = {0};
     size_t used;
@@ -140,9 +137,8 @@ START_TEST(the_scanner_stops_at_the_end_of_each_reply)
     ck_assert_int_eq(hs_reply_scan(&s, "+OK\r\n", 5, &used), HS_REPLY_OK);
     ck_assert(used == 5 && s.len == 5);
 }
-END_TEST
 
-START_TEST(a_reader_keeps_at_least_64_bytes_and_its_limit_for_the_next_connection)
+TEST(a_reader_keeps_at_least_64_bytes_and_its_limit_for_the_next_connection, .loops = 3)
 {
     static const size_t limits[][2] = {{0, 64}, {65, 65}, {100000, 8192}};
     struct hs_reply_reader r;
@@ -160,19 +156,4 @@ START_TEST(a_reader_keeps_at_least_64_bytes_and_its_limit_for_the_next_connectio
         ck_assert_int_eq(hs_reply_next(&r, &reply), HS_REPLY_MORE);
         hs_reply_fini(&r);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("resp_reply");
-    TCase *t = tcase_create("reply");
-    tcase_add_loop_test(t, replies_do_not_depend_on_how_bytes_arrive, 0, COUNT(streams));
-    tcase_add_test(t, the_buffer_grows_with_received_bytes_only);
-    tcase_add_test(t, an_endless_line_is_invalid);
-    tcase_add_test(t, the_scanner_stops_at_the_end_of_each_reply);
-    tcase_add_loop_test(t, a_reader_keeps_at_least_64_bytes_and_its_limit_for_the_next_connection,
-                        0, 3);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

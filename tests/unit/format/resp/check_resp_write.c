@@ -33,23 +33,21 @@ static void all(int proto)
     hs_resp_push(&s, 2);
 }
 
-START_TEST(resp2_shapes)
+TEST(resp2_shapes)
 {
     all(2);
     ck_assert_str_eq(out, "+OK\r\n-ERR a  b\r\n:-7\r\n$0\r\n\r\n$1\r\nx\r\n$-1\r\n:1\r\n"
                           "$3\r\n1.5\r\n*2\r\n*4\r\n*2\r\n*2\r\n");
 }
-END_TEST
 
-START_TEST(resp3_shapes)
+TEST(resp3_shapes)
 {
     all(3);
     ck_assert_str_eq(out, "+OK\r\n-ERR a  b\r\n:-7\r\n$0\r\n\r\n=5\r\ntxt:x\r\n_\r\n#t\r\n"
                           ",1.5\r\n*2\r\n%2\r\n~2\r\n>2\r\n");
 }
-END_TEST
 
-START_TEST(numbers_that_are_none_and_false_have_shapes_too)
+TEST(numbers_that_are_none_and_false_have_shapes_too)
 {
     for (int proto = 2; proto <= 3; proto++) {
         struct hs_resp_sink s = {.put = put, .proto = proto};
@@ -62,9 +60,8 @@ START_TEST(numbers_that_are_none_and_false_have_shapes_too)
                                          : "#f\r\n,inf\r\n,-inf\r\n,nan\r\n");
     }
 }
-END_TEST
 
-START_TEST(an_endless_error_is_cut_and_stays_one_line)
+TEST(an_endless_error_is_cut_and_stays_one_line)
 {
     struct hs_resp_sink s = {.put = put, .proto = 2};
     char text[1500];
@@ -76,7 +73,6 @@ START_TEST(an_endless_error_is_cut_and_stays_one_line)
     ck_assert_uint_eq(strlen(out), 1 + 1023 + 2);
     ck_assert_str_eq(out + strlen(out) - 3, "x\r\n");
 }
-END_TEST
 
 static const struct {
     const char *line;
@@ -105,7 +101,7 @@ static const struct {
     {"a b c d e", -1, ""},
 };
 
-START_TEST(lines_split_into_words)
+TEST(lines_split_into_words, .loops = ROWS(lines))
 {
     char line[64];
     char words[64] = "";
@@ -120,9 +116,8 @@ START_TEST(lines_split_into_words)
     }
     ck_assert_str_eq(words, lines[_i].words);
 }
-END_TEST
 
-START_TEST(short_values_and_commands_are_written_whole)
+TEST(short_values_and_commands_are_written_whole)
 {
     struct hs_resp_sink s = {.put = put, .proto = 3};
     out[0] = '\0';
@@ -137,19 +132,4 @@ START_TEST(short_values_and_commands_are_written_whole)
     ck_assert_str_eq(out,
                      ":0\r\n:10\r\n:-9223372036854775808\r\n=4\r\ntxt:\r\n$0\r\n\r\n-\r\n- x\r\n"
                      "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("resp_write");
-    TCase *t = tcase_create("write");
-    tcase_add_test(t, resp2_shapes);
-    tcase_add_test(t, resp3_shapes);
-    tcase_add_test(t, numbers_that_are_none_and_false_have_shapes_too);
-    tcase_add_test(t, an_endless_error_is_cut_and_stays_one_line);
-    tcase_add_loop_test(t, lines_split_into_words, 0, (int)(sizeof(lines) / sizeof(lines[0])));
-    tcase_add_test(t, short_values_and_commands_are_written_whole);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -33,7 +33,7 @@ static void give(uint16_t node, uint32_t first, uint32_t last)
     }
 }
 
-START_TEST(a_new_topology_owns_no_slot_and_is_otherwise_zero)
+TEST(a_new_topology_owns_no_slot_and_is_otherwise_zero)
 {
     for (uint32_t i = 0; i < HS_SLOTS; i++)
         ck_assert_uint_eq(t->owner[i], HS_TOPO_NONE);
@@ -42,9 +42,8 @@ START_TEST(a_new_topology_owns_no_slot_and_is_otherwise_zero)
     ck_assert_uint_eq(t->strings_n, 0);
     ck_assert(!t->ok);
 }
-END_TEST
 
-START_TEST(the_arrays_do_not_overlap)
+TEST(the_arrays_do_not_overlap)
 {
     memset(t->nodes, 1, 4 * sizeof(*t->nodes));
     memset(t->migrating, 2, 2 * sizeof(*t->migrating));
@@ -55,9 +54,8 @@ START_TEST(the_arrays_do_not_overlap)
     ck_assert_uint_eq(t->importing[1].node, 0x0303);
     ck_assert_uint_eq(t->owner[HS_SLOTS - 1], HS_TOPO_NONE);
 }
-END_TEST
 
-START_TEST(a_string_is_copied_until_the_area_is_full)
+TEST(a_string_is_copied_until_the_area_is_full)
 {
     char text[] = "host-one"; /* 9 bytes of 16 */
     const char *copy = hs_topo_string(t, text);
@@ -68,18 +66,16 @@ START_TEST(a_string_is_copied_until_the_area_is_full)
     ck_assert_ptr_null(hs_topo_string(t, "x"));
     ck_assert_str_eq(copy, "host-one");
 }
-END_TEST
 
-START_TEST(an_empty_string_costs_nothing)
+TEST(an_empty_string_costs_nothing)
 {
     struct hs_topo *bare = hs_topo_create(1, 0, 0);
     ck_assert_str_eq(hs_topo_string(bare, ""), "");
     ck_assert_ptr_null(hs_topo_string(bare, "x"));
     hs_topo_destroy(bare);
 }
-END_TEST
 
-START_TEST(find_sees_exactly_the_nodes_that_are_there)
+TEST(find_sees_exactly_the_nodes_that_are_there)
 {
     for (uint16_t i = 0; i < 3; i++) {
         struct hs_node_id id = t->nodes[i].id;
@@ -89,19 +85,17 @@ START_TEST(find_sees_exactly_the_nodes_that_are_there)
     }
     ck_assert_uint_eq(hs_topo_find(t, &t->nodes[3].id), HS_TOPO_NONE);
 }
-END_TEST
 
-START_TEST(a_replica_shows_its_masters_epoch)
+TEST(a_replica_shows_its_masters_epoch)
 {
     t->nodes[2].master = 1;
     ck_assert_uint_eq(hs_topo_epoch(t, 0), 10);
     ck_assert_uint_eq(hs_topo_epoch(t, 1), 11);
     ck_assert_uint_eq(hs_topo_epoch(t, 2), 11);
 }
-END_TEST
 
 /* What two observers of one cluster differ in does not show in the hash. */
-START_TEST(the_hash_is_blind_to_what_is_one_observers)
+TEST(the_hash_is_blind_to_what_is_one_observers)
 {
     give(1, 6, 9);
     uint64_t hash = hs_topo_hash(t);
@@ -121,9 +115,8 @@ START_TEST(the_hash_is_blind_to_what_is_one_observers)
     t->nodes_n = 4;
     ck_assert_uint_eq(hs_topo_hash(t), hash); /* nor who is no member yet */
 }
-END_TEST
 
-START_TEST(the_hash_sees_what_nodes_must_agree_on)
+TEST(the_hash_sees_what_nodes_must_agree_on)
 {
     uint64_t seen[9] = {hs_topo_hash(t)};
     give(1, 6, 9);
@@ -146,7 +139,6 @@ START_TEST(the_hash_sees_what_nodes_must_agree_on)
         for (int j = 0; j < i; j++)
             ck_assert_uint_ne(seen[i], seen[j]);
 }
-END_TEST
 
 static const struct {
     int64_t heard_to, heard_from, ping_sent; /* ms ago; -1 never, or none */
@@ -161,7 +153,7 @@ static const struct {
     {3000, 10, -1, HS_ONE_WAY_NO},
 };
 
-START_TEST(one_way_is_heard_in_one_direction_for_long_enough)
+TEST(one_way_is_heard_in_one_direction_for_long_enough, .loops = ROWS(ways))
 {
     int64_t now = 1000000;
     struct hs_topo_node n = {.flags = HS_NODE_MASTER};
@@ -180,7 +172,6 @@ START_TEST(one_way_is_heard_in_one_direction_for_long_enough)
     n.flags |= HS_NODE_NOADDR;
     ck_assert_int_eq(hs_topo_one_way(&n, now, 3000), HS_ONE_WAY_NO);
 }
-END_TEST
 
 static const struct {
     struct hs_topo_node node;
@@ -198,13 +189,12 @@ static const struct {
     {{.mesh = HS_TOPO_FULL_MESH, .flags = HS_NODE_MYSELF}, true},
 };
 
-START_TEST(a_healthy_member_of_a_sparse_mesh_needs_no_link)
+TEST(a_healthy_member_of_a_sparse_mesh_needs_no_link, .loops = ROWS(connections))
 {
     ck_assert_int_eq(hs_topo_is_connected(&connections[_i].node), connections[_i].is_connected);
 }
-END_TEST
 
-START_TEST(the_hash_tells_the_three_ports_apart)
+TEST(the_hash_tells_the_three_ports_apart)
 {
     uint64_t seen[5] = {hs_topo_hash(t)};
     uint16_t *ports[] = {&t->nodes[0].port, &t->nodes[0].tls_port, &t->nodes[0].cport};
@@ -219,25 +209,22 @@ START_TEST(the_hash_tells_the_three_ports_apart)
         for (int j = 0; j < i; j++)
             ck_assert_uint_ne(seen[i], seen[j]);
 }
-END_TEST
 
-START_TEST(each_direction_counts_as_a_link)
+TEST(each_direction_counts_as_a_link)
 {
     ck_assert_uint_eq(hs_topo_links(t), 0);
     t->nodes[0].link_to_ms = t->nodes[2].link_to_ms = t->nodes[2].link_from_ms = 5;
     t->nodes[3].link_to_ms = 5;
     ck_assert_uint_eq(hs_topo_links(t), 3);
 }
-END_TEST
 
-START_TEST(a_frame_is_recent_for_at_least_two_seconds)
+TEST(a_frame_is_recent_for_at_least_two_seconds)
 {
     ck_assert_int_eq(hs_topo_recent_ms(1999), 2000);
     ck_assert_int_eq(hs_topo_recent_ms(2001), 2001);
 }
-END_TEST
 
-START_TEST(a_follower_takes_only_the_changed_nodes_of_a_patch)
+TEST(a_follower_takes_only_the_changed_nodes_of_a_patch)
 {
     struct hs_topo *to = hs_topo_create(4, 2, 16);
     t->nodes[0].zone = hs_topo_string(t, "eu");
@@ -266,9 +253,8 @@ START_TEST(a_follower_takes_only_the_changed_nodes_of_a_patch)
     ck_assert_str_eq(to->nodes[1].services, "web 80 0\n");
     hs_topo_destroy(to);
 }
-END_TEST
 
-START_TEST(a_clone_has_its_own_texts_and_is_no_patch)
+TEST(a_clone_has_its_own_texts_and_is_no_patch)
 {
     t->nodes[2].zone = hs_topo_string(t, "eu");
     t->nodes[2].kept = t->kept_vars = "kept";
@@ -288,9 +274,8 @@ START_TEST(a_clone_has_its_own_texts_and_is_no_patch)
     ck_assert(copy->catalog == NULL && copy->listings == NULL);
     hs_topo_destroy(copy);
 }
-END_TEST
 
-START_TEST(a_replaced_node_keeps_the_texts_that_have_not_changed)
+TEST(a_replaced_node_keeps_the_texts_that_have_not_changed)
 {
     struct hs_topo_node *n = &t->nodes[0];
     n->hostname = hs_topo_string(t, "h");
@@ -306,31 +291,5 @@ START_TEST(a_replaced_node_keeps_the_texts_that_have_not_changed)
     ck_assert_ptr_null(n->tags);
     ck_assert_uint_eq(t->strings_n, 10);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo");
-    TCase *tc = tcase_create("topo");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_new_topology_owns_no_slot_and_is_otherwise_zero);
-    tcase_add_test(tc, the_arrays_do_not_overlap);
-    tcase_add_test(tc, a_string_is_copied_until_the_area_is_full);
-    tcase_add_test(tc, an_empty_string_costs_nothing);
-    tcase_add_test(tc, find_sees_exactly_the_nodes_that_are_there);
-    tcase_add_test(tc, a_replica_shows_its_masters_epoch);
-    tcase_add_test(tc, the_hash_is_blind_to_what_is_one_observers);
-    tcase_add_test(tc, the_hash_sees_what_nodes_must_agree_on);
-    tcase_add_loop_test(tc, one_way_is_heard_in_one_direction_for_long_enough, 0,
-                        (int)(sizeof(ways) / sizeof(ways[0])));
-    tcase_add_loop_test(tc, a_healthy_member_of_a_sparse_mesh_needs_no_link, 0,
-                        (int)(sizeof(connections) / sizeof(connections[0])));
-    tcase_add_test(tc, the_hash_tells_the_three_ports_apart);
-    tcase_add_test(tc, each_direction_counts_as_a_link);
-    tcase_add_test(tc, a_frame_is_recent_for_at_least_two_seconds);
-    tcase_add_test(tc, a_follower_takes_only_the_changed_nodes_of_a_patch);
-    tcase_add_test(tc, a_clone_has_its_own_texts_and_is_no_patch);
-    tcase_add_test(tc, a_replaced_node_keeps_the_texts_that_have_not_changed);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

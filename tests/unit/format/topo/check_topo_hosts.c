@@ -43,7 +43,7 @@ static struct hs_topo *standing(const char *where, enum hs_topo_places by)
     return t;
 }
 
-START_TEST(whole_shards_and_half_of_the_masters_are_told)
+TEST(whole_shards_and_half_of_the_masters_are_told)
 {
     static const struct {
         const char *where;
@@ -81,9 +81,8 @@ START_TEST(whole_shards_and_half_of_the_masters_are_told)
             hs_topo_destroy(t);
         }
 }
-END_TEST
 
-START_TEST(the_first_shards_are_named_and_all_are_counted)
+TEST(the_first_shards_are_named_and_all_are_counted)
 {
     struct hs_topo_crowd c;
     struct hs_topo *t = standing("ab bb cc dd ee ff gg hh ii jj kk", HS_TOPO_HOSTS);
@@ -93,10 +92,9 @@ START_TEST(the_first_shards_are_named_and_all_are_counted)
         ck_assert_int_eq(c.shards[i], 3 + 2 * i);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* Each of the 4^6 placements of six masters is compared with a plain count. */
-START_TEST(a_place_with_half_of_the_masters_is_found_in_any_order)
+TEST(a_place_with_half_of_the_masters_is_found_in_any_order)
 {
     struct hs_topo *t = standing("a a a a a a", HS_TOPO_HOSTS);
     for (uint32_t code = 0; code < 4096; code++) {
@@ -116,9 +114,8 @@ START_TEST(a_place_with_half_of_the_masters_is_found_in_any_order)
     }
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_shard_is_found_at_any_index)
+TEST(a_shard_is_found_at_any_index)
 {
     enum { SHARDS = 100 };
     struct hs_topo *t = hs_topo_create(2 * SHARDS + 1, 0, 0);
@@ -137,9 +134,8 @@ START_TEST(a_shard_is_found_at_any_index)
     }
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(only_servers_count_and_the_first_node_may_be_one)
+TEST(only_servers_count_and_the_first_node_may_be_one)
 {
     struct hs_topo_crowd c;
     struct hs_topo *t = standing("a a", HS_TOPO_HOSTS);
@@ -159,23 +155,4 @@ START_TEST(only_servers_count_and_the_first_node_may_be_one)
     hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
     ck_assert(c.shards_n == 1 && c.shards[0] == 2);
     hs_topo_destroy(t);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("topo hosts");
-    TCase *t = tcase_create("hosts");
-    tcase_add_test(t, whole_shards_and_half_of_the_masters_are_told);
-    tcase_add_test(t, the_first_shards_are_named_and_all_are_counted);
-    tcase_add_test(t, a_place_with_half_of_the_masters_is_found_in_any_order);
-    tcase_add_test(t, a_shard_is_found_at_any_index);
-    tcase_add_test(t, only_servers_count_and_the_first_node_may_be_one);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

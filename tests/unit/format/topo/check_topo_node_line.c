@@ -4,7 +4,7 @@
 
 #include "hearsay/node_line.h"
 
-START_TEST(flags_are_written_in_redis_order_and_read_back)
+TEST(flags_are_written_in_redis_order_and_read_back)
 {
     char text[128];
     struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
@@ -20,7 +20,6 @@ START_TEST(flags_are_written_in_redis_order_and_read_back)
     ck_assert_uint_eq(hs_node_flag_parse("fail?", 4), HS_NODE_FAIL);
     ck_assert_uint_eq(hs_node_flag_parse("fai", 3), 0);
 }
-END_TEST
 
 static void check_slots(const struct hs_topo *t, uint32_t node, const char *wanted)
 {
@@ -33,7 +32,7 @@ static void check_slots(const struct hs_topo *t, uint32_t node, const char *want
     hs_owned_ranges_fini(&r);
 }
 
-START_TEST(a_node_has_its_ranges_in_ascending_order)
+TEST(a_node_has_its_ranges_in_ascending_order)
 {
     struct hs_topo *t = hs_topo_create(3, 0, 1);
     t->nodes_n = 3;
@@ -50,9 +49,8 @@ START_TEST(a_node_has_its_ranges_in_ascending_order)
     check_slots(t, 2, "");
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(each_slot_can_be_a_range)
+TEST(each_slot_can_be_a_range)
 {
     struct hs_owned_ranges r;
     struct hs_topo *t = hs_topo_create(2, 0, 1);
@@ -67,16 +65,4 @@ START_TEST(each_slot_can_be_a_range)
             ck_abort_msg("range %u", i);
     hs_owned_ranges_fini(&r);
     hs_topo_destroy(t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("topo_node_line");
-    TCase *t = tcase_create("node_line");
-    tcase_add_test(t, flags_are_written_in_redis_order_and_read_back);
-    tcase_add_test(t, a_node_has_its_ranges_in_ascending_order);
-    tcase_add_test(t, each_slot_can_be_a_range);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -19,7 +19,7 @@ static const char *letters(size_t n)
     return text;
 }
 
-START_TEST(tags_are_sorted_and_a_key_has_one_value)
+TEST(tags_are_sorted_and_a_key_has_one_value)
 {
     char tags[HS_TAGS_SIZE] = "";
     ck_assert_int_eq(put(tags, "b", "1"), HS_TAGS_OK);
@@ -33,9 +33,8 @@ START_TEST(tags_are_sorted_and_a_key_has_one_value)
     hs_tags_drop_all(tags, "a=other\nc=\n");
     ck_assert_str_eq(tags, "a.b=x = y, z\nb=Z\xc3\xbcrich\n");
 }
-END_TEST
 
-START_TEST(a_default_needs_a_free_key_and_room)
+TEST(a_default_needs_a_free_key_and_room)
 {
     char tags[HS_TAGS_SIZE] = "other=1\nsame=1\n", defaults[HS_TAGS_SIZE];
 
@@ -43,9 +42,8 @@ START_TEST(a_default_needs_a_free_key_and_room)
     ck_assert_uint_eq(hs_tags_add_defaults(tags, defaults), 1);
     ck_assert_str_eq(tags + strcspn(tags, "\n"), "\nother=1\nsame=1\n");
 }
-END_TEST
 
-START_TEST(bad_keys_and_values_are_refused)
+TEST(bad_keys_and_values_are_refused)
 {
     static const char *const keys[] = {"", "a b", "a=b", "a\n", "a,b", "\xc3\xbc", "<"};
     static const char *const values[] = {"a\nb=c", "\033[2J",  "\x7f",        "\xff",
@@ -59,9 +57,8 @@ START_TEST(bad_keys_and_values_are_refused)
     ck_assert_int_eq(hs_tags_put(tags, &(struct hs_tag){"k", "v\0", 1, 2}), HS_TAGS_BAD_VALUE);
     ck_assert_str_eq(tags, "k=v\n");
 }
-END_TEST
 
-START_TEST(keys_and_values_may_have_512_bytes)
+TEST(keys_and_values_may_have_512_bytes)
 {
     char tags[HS_TAGS_SIZE] = "";
     ck_assert_int_eq(put(tags, "k", letters(512)), HS_TAGS_TOO_LARGE);
@@ -73,9 +70,8 @@ START_TEST(keys_and_values_may_have_512_bytes)
     ck_assert_int_eq(hs_tags_put_all(tags, "a=longer\nk=\n"), HS_TAGS_OK);
     ck_assert_str_eq(tags, "a=longer\nk=\n");
 }
-END_TEST
 
-START_TEST(the_largest_set_fills_its_buffer)
+TEST(the_largest_set_fills_its_buffer)
 {
     char tags[HS_TAGS_SIZE] = "", key[16];
     for (int i = 0; i < HS_TAGS_MAX; i++) {
@@ -87,9 +83,8 @@ START_TEST(the_largest_set_fills_its_buffer)
     ck_assert_uint_eq(strlen(tags), HS_TAGS_SIZE - 1);
     ck_assert(hs_tags_valid(tags, sizeof(tags)));
 }
-END_TEST
 
-START_TEST(malformed_texts_are_no_sets)
+TEST(malformed_texts_are_no_sets)
 {
     static const char *const texts[] = {"a=1",        "a\n",        "=1\n",   "\n",
                                         "b=1\na=1\n", "a=1\na=2\n", "a=\t\n", "a=1\nb"};
@@ -101,10 +96,9 @@ START_TEST(malformed_texts_are_no_sets)
     snprintf(large, sizeof(large), "k=%.512s\n", letters(512));
     ck_assert(!hs_tags_valid(large, sizeof(large)));
 }
-END_TEST
 
 /* One key: its entry of node_meta, its line, the last command, and then both files again. */
-START_TEST(the_layers_have_a_fixed_order)
+TEST(the_layers_have_a_fixed_order, .loops = 324)
 {
     static const char *const sets[] = {"", "k=1\n", "k=2\n"};
     enum { NO_COMMAND, DELETED = 3 };
@@ -124,9 +118,8 @@ START_TEST(the_layers_have_a_fixed_order)
     sum = hs_tag_layers_sum(&l);
     ck_assert_str_eq(sum.all, sets[command == NO_COMMAND || command == DELETED ? shown : command]);
 }
-END_TEST
 
-START_TEST(a_key_may_have_any_letter_or_digit_and_five_signs)
+TEST(a_key_may_have_any_letter_or_digit_and_five_signs)
 {
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/";
@@ -135,21 +128,4 @@ START_TEST(a_key_may_have_any_letter_or_digit_and_five_signs)
         ck_assert_int_eq(put(tags, (char[]){(char)c, '\0'}, "v"),
                          strchr(allowed, c) != NULL ? HS_TAGS_OK : HS_TAGS_BAD_KEY);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("topo tags");
-    TCase *t = tcase_create("tags");
-    tcase_add_test(t, tags_are_sorted_and_a_key_has_one_value);
-    tcase_add_test(t, bad_keys_and_values_are_refused);
-    tcase_add_test(t, keys_and_values_may_have_512_bytes);
-    tcase_add_test(t, the_largest_set_fills_its_buffer);
-    tcase_add_test(t, malformed_texts_are_no_sets);
-    tcase_add_test(t, a_default_needs_a_free_key_and_room);
-    tcase_add_loop_test(t, the_layers_have_a_fixed_order, 0, 324);
-    tcase_add_test(t, a_key_may_have_any_letter_or_digit_and_five_signs);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

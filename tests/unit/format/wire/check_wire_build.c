@@ -33,7 +33,7 @@ static void check_passes(uint32_t len)
     ck_assert_uint_eq(buf[len], DIRT);
 }
 
-START_TEST(a_header_reads_back_as_it_was_given)
+TEST(a_header_reads_back_as_it_was_given)
 {
     uint8_t slots[HS_SLOTS_BYTES] = {0};
     struct hs_hdr got;
@@ -70,9 +70,8 @@ START_TEST(a_header_reads_back_as_it_was_given)
     ck_assert_uint_eq(got.state, 1);
     ck_assert_uint_eq(got.mflags, HS_MFLAG_FORCEACK);
 }
-END_TEST
 
-START_TEST(no_byte_of_a_header_is_left_unwritten)
+TEST(no_byte_of_a_header_is_left_unwritten)
 {
     static uint8_t other[HS_HDR_LEN];
 
@@ -83,9 +82,8 @@ START_TEST(no_byte_of_a_header_is_left_unwritten)
     hs_wire_build_plain(other, HS_MSG_MFSTART);
     ck_assert_mem_eq(buf, other, HS_HDR_LEN);
 }
-END_TEST
 
-START_TEST(an_address_is_cut_before_its_nul_is_lost)
+TEST(an_address_is_cut_before_its_nul_is_lost)
 {
     static const char longer[] = "0123456789012345678901234567890123456789012345678901234567890";
     struct hs_gossip g = {.id = id, .ip = longer};
@@ -98,9 +96,8 @@ START_TEST(an_address_is_cut_before_its_nul_is_lost)
     ck_assert_uint_eq(buf[HS_G_IP + HS_IP_LEN - 2], '4');
     ck_assert_uint_eq(buf[HS_G_IP + HS_IP_LEN - 1], 0);
 }
-END_TEST
 
-START_TEST(a_string_extension_is_padded_to_eight_with_its_nul_inside)
+TEST(a_string_extension_is_padded_to_eight_with_its_nul_inside)
 {
     char text[HS_HOSTNAME_MAX + 10] = "";
 
@@ -123,9 +120,8 @@ START_TEST(a_string_extension_is_padded_to_eight_with_its_nul_inside)
     ck_assert_uint_eq(len, 8 + 256);
     ck_assert_uint_eq(strlen((char *)buf + HS_X_DATA), HS_HOSTNAME_MAX);
 }
-END_TEST
 
-START_TEST(every_extension_we_write_passes_our_check)
+TEST(every_extension_we_write_passes_our_check)
 {
     uint32_t len = HS_HDR_LEN;
 
@@ -139,9 +135,8 @@ START_TEST(every_extension_we_write_passes_our_check)
     check_passes(len);
     ck_assert_uint_eq(v.ext_n, 5);
 }
-END_TEST
 
-START_TEST(extensions_never_go_out_without_their_flag)
+TEST(extensions_never_go_out_without_their_flag)
 {
     hs_wire_build_hdr(buf, &hdr);
     uint32_t len = HS_HDR_LEN + hs_wire_put_ext_shardid(buf + HS_HDR_LEN, id.hex);
@@ -156,9 +151,8 @@ START_TEST(extensions_never_go_out_without_their_flag)
     hs_wire_finish(buf, HS_MSG_PING, 0, 0, HS_HDR_LEN);
     ck_assert_uint_eq(buf[HS_OFF_MFLAGS], HS_MFLAG_PAUSED);
 }
-END_TEST
 
-START_TEST(a_light_publish_needs_no_header)
+TEST(a_light_publish_needs_no_header)
 {
     static const struct hs_publish want = {.channel = (const uint8_t *)"c\0h",
                                            .message = (const uint8_t *)"hello",
@@ -176,9 +170,8 @@ START_TEST(a_light_publish_needs_no_header)
     ck_assert_uint_eq(got.message_len, 5);
     ck_assert_mem_eq(got.message, "hello", 5);
 }
-END_TEST
 
-START_TEST(empty_payloads_may_be_null)
+TEST(empty_payloads_may_be_null)
 {
     static const struct hs_publish none;
     static const uint8_t module_id[8] = {1, 2, 3, 4, 5, 6, 7, 8};
@@ -190,9 +183,8 @@ START_TEST(empty_payloads_may_be_null)
     check_passes(hs_wire_build_module(buf, module_id, 7, NULL, 0));
     ck_assert_mem_eq(buf + HS_OFF_MODULE_ID, module_id, 8);
 }
-END_TEST
 
-START_TEST(a_ping_with_all_its_gossip_fits_the_bound)
+TEST(a_ping_with_all_its_gossip_fits_the_bound)
 {
     enum { NODES = 500 };
     struct hs_gossip g = {.id = id, .ip = "10.1.2.3", .port = 6379, .cport = 16379};
@@ -211,23 +203,5 @@ START_TEST(a_ping_with_all_its_gossip_fits_the_bound)
     ck_assert_uint_eq(v.gossip_n, NODES);
     ck_assert_uint_eq(v.ext_n, NODES);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("wire build");
-    TCase *tc = tcase_create("writers");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_add_test(tc, a_header_reads_back_as_it_was_given);
-    tcase_add_test(tc, no_byte_of_a_header_is_left_unwritten);
-    tcase_add_test(tc, an_address_is_cut_before_its_nul_is_lost);
-    tcase_add_test(tc, a_string_extension_is_padded_to_eight_with_its_nul_inside);
-    tcase_add_test(tc, every_extension_we_write_passes_our_check);
-    tcase_add_test(tc, extensions_never_go_out_without_their_flag);
-    tcase_add_test(tc, a_light_publish_needs_no_header);
-    tcase_add_test(tc, empty_payloads_may_be_null);
-    tcase_add_test(tc, a_ping_with_all_its_gossip_fits_the_bound);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

@@ -105,7 +105,7 @@ static uint32_t rebuild(const struct golden_frame *f, uint8_t *dst)
     }
 }
 
-START_TEST(each_frame_is_built_again_byte_for_byte)
+TEST(each_frame_is_built_again_byte_for_byte, .loops = names.n)
 {
     static struct golden_frame f;
     static uint8_t built[GOLDEN_MAX];
@@ -120,22 +120,15 @@ START_TEST(each_frame_is_built_again_byte_for_byte)
                       f.bytes[i], built[i]);
     ck_assert_uint_eq(built[f.len], 0xa5);
 }
-END_TEST
 
-START_TEST(all_captured_frames_were_found)
+TEST(all_captured_frames_were_found)
 {
     ck_assert_int_ge(names.n, GOLDEN_FRAMES_MIN);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
-    Suite *s = suite_create("wire rebuild");
-    TCase *tc = tcase_create("frames");
-
     golden_find(&names);
-    tcase_add_test(tc, all_captured_frames_were_found);
-    tcase_add_loop_test(tc, each_frame_is_built_again_byte_for_byte, 0, names.n);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare);

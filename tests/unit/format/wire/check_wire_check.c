@@ -35,7 +35,7 @@ static enum hs_wire_err resized(uint32_t len)
     return verdict(len);
 }
 
-START_TEST(a_view_says_what_the_frame_holds)
+TEST(a_view_says_what_the_frame_holds)
 {
     ck_assert_int_eq(verdict(base_len), HS_WIRE_OK);
     ck_assert_uint_eq(v.type, HS_MSG_PING);
@@ -45,16 +45,14 @@ START_TEST(a_view_says_what_the_frame_holds)
     ck_assert_uint_eq(v.marks, 0);
     ck_assert_uint_ne(v.slots_hash, 0);
 }
-END_TEST
 
-START_TEST(less_than_a_header_is_short)
+TEST(less_than_a_header_is_short)
 {
     for (uint32_t len = 0; len < HS_HDR_LEN; len++)
         ck_assert_int_eq(verdict(len), HS_WIRE_SHORT);
 }
-END_TEST
 
-START_TEST(only_version_one_is_read)
+TEST(only_version_one_is_read)
 {
     hs_put16(base + HS_OFF_VER, 0);
     ck_assert_int_eq(verdict(base_len), HS_WIRE_VERSION);
@@ -64,9 +62,8 @@ START_TEST(only_version_one_is_read)
     hs_put16(base + HS_OFF_VER, 2);
     ck_assert_int_eq(verdict(base_len), HS_WIRE_VERSION);
 }
-END_TEST
 
-START_TEST(only_publishes_may_be_light)
+TEST(only_publishes_may_be_light)
 {
     load("valkey-8.0-PUBLISH-LIGHT");
     for (uint16_t type = 0; type < 0x7fff; type++) {
@@ -83,9 +80,8 @@ START_TEST(only_publishes_may_be_light)
         }
     }
 }
-END_TEST
 
-START_TEST(a_light_frame_reads_as_no_header)
+TEST(a_light_frame_reads_as_no_header)
 {
     struct hs_hdr hdr;
     struct hs_node_id slaveof;
@@ -99,9 +95,8 @@ START_TEST(a_light_frame_reads_as_no_header)
     ck_assert_str_eq(hdr.myip, "");
     ck_assert_uint_eq(hdr.flags, 0);
 }
-END_TEST
 
-START_TEST(types_of_fixed_size_have_that_size)
+TEST(types_of_fixed_size_have_that_size)
 {
     static const struct {
         const char *name;
@@ -121,9 +116,8 @@ START_TEST(types_of_fixed_size_have_that_size)
             ck_assert_int_eq(resized(base_len - 1), HS_WIRE_LENGTH);
     }
 }
-END_TEST
 
-START_TEST(gossip_must_fit_the_frame)
+TEST(gossip_must_fit_the_frame)
 {
     uint32_t room = (base_len - HS_HDR_LEN) / HS_GOSSIP_LEN;
 
@@ -135,9 +129,8 @@ START_TEST(gossip_must_fit_the_frame)
     ck_assert_int_eq(verdict(base_len), HS_WIRE_OK);
     ck_assert_int_eq(resized(base_len - 1), HS_WIRE_COUNT);
 }
-END_TEST
 
-START_TEST(an_invalid_gossip_id_keeps_the_frame_and_is_told_when_asked)
+TEST(an_invalid_gossip_id_keeps_the_frame_and_is_told_when_asked)
 {
     for (uint32_t i = 0; i < 2; i++) {
         for (uint32_t k = 0; k < HS_ID_LEN; k++) {
@@ -151,9 +144,8 @@ START_TEST(an_invalid_gossip_id_keeps_the_frame_and_is_told_when_asked)
         }
     }
 }
-END_TEST
 
-START_TEST(the_lengths_of_a_publish_add_up)
+TEST(the_lengths_of_a_publish_add_up)
 {
     static const char *const frames[] = {"redis-7.0-PUBLISH", "redis-7.0-PUBLISHSHARD",
                                          "valkey-8.0-PUBLISH-LIGHT",
@@ -173,9 +165,8 @@ START_TEST(the_lengths_of_a_publish_add_up)
         ck_assert_int_eq(resized(base_len), HS_WIRE_PAYLOAD);
     }
 }
-END_TEST
 
-START_TEST(an_empty_publish_is_good)
+TEST(an_empty_publish_is_good)
 {
     struct hs_publish pub;
 
@@ -186,9 +177,8 @@ START_TEST(an_empty_publish_is_good)
     hs_wire_publish(&v, &pub);
     ck_assert_uint_eq(pub.channel_len + pub.message_len, 0);
 }
-END_TEST
 
-START_TEST(the_length_of_a_module_message_adds_up)
+TEST(the_length_of_a_module_message_adds_up)
 {
     load("redis-7.0-MODULE");
     ck_assert_int_eq(verdict(base_len), HS_WIRE_OK);
@@ -198,9 +188,8 @@ START_TEST(the_length_of_a_module_message_adds_up)
     hs_put32(base + HS_OFF_MODULE_LEN, UINT32_MAX);
     ck_assert_int_eq(resized(base_len), HS_WIRE_PAYLOAD);
 }
-END_TEST
 
-START_TEST(an_unknown_type_passes_with_its_header_only)
+TEST(an_unknown_type_passes_with_its_header_only)
 {
     static const uint16_t types[] = {HS_MSG_TYPES, 100, 0x7fff};
 
@@ -214,31 +203,5 @@ START_TEST(an_unknown_type_passes_with_its_header_only)
         ck_assert_uint_ne(v.slots_hash, 0);
     }
 }
-END_TEST
 
-static void add_verdicts(TCase *tc)
-{
-    tcase_add_test(tc, a_view_says_what_the_frame_holds);
-    tcase_add_test(tc, less_than_a_header_is_short);
-    tcase_add_test(tc, only_version_one_is_read);
-    tcase_add_test(tc, only_publishes_may_be_light);
-    tcase_add_test(tc, a_light_frame_reads_as_no_header);
-    tcase_add_test(tc, types_of_fixed_size_have_that_size);
-    tcase_add_test(tc, gossip_must_fit_the_frame);
-    tcase_add_test(tc, an_invalid_gossip_id_keeps_the_frame_and_is_told_when_asked);
-    tcase_add_test(tc, the_lengths_of_a_publish_add_up);
-    tcase_add_test(tc, an_empty_publish_is_good);
-    tcase_add_test(tc, the_length_of_a_module_message_adds_up);
-    tcase_add_test(tc, an_unknown_type_passes_with_its_header_only);
-}
-
-int main(void)
-{
-    Suite *s = suite_create("wire check");
-    TCase *tc = tcase_create("verdicts");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    add_verdicts(tc);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

@@ -28,16 +28,15 @@ static const char *const victims[] = {
 };
 enum { VICTIMS = sizeof(victims) / sizeof(victims[0]) };
 
-START_TEST(no_truncation_is_read_past_its_end)
+TEST(no_truncation_is_read_past_its_end, .loops = VICTIMS)
 {
     uint32_t base_len = golden_load(victims[_i], base);
 
     for (uint32_t len = 0; len < base_len; len++)
         ck_assert(verdict(len) != HS_WIRE_OK || hs_view_ext_err(&v) != HS_WIRE_OK);
 }
-END_TEST
 
-START_TEST(no_wrong_byte_makes_a_reader_leave_the_frame)
+TEST(no_wrong_byte_makes_a_reader_leave_the_frame, .loops = VICTIMS)
 {
     static const uint8_t flips[] = {0x01, 0x80, 0xff, 0x20};
 
@@ -55,16 +54,5 @@ START_TEST(no_wrong_byte_makes_a_reader_leave_the_frame)
     }
     ck_assert_int_eq(verdict(base_len), HS_WIRE_OK);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("wire damage");
-    TCase *tc = tcase_create("bytes");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_loop_test(tc, no_truncation_is_read_past_its_end, 0, VICTIMS);
-    tcase_add_loop_test(tc, no_wrong_byte_makes_a_reader_leave_the_frame, 0, VICTIMS);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

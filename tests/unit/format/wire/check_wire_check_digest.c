@@ -41,7 +41,7 @@ static uint32_t build(uint16_t n)
     return len;
 }
 
-START_TEST(a_digest_of_any_number_is_whole_and_passes_the_check)
+TEST(a_digest_of_any_number_is_whole_and_passes_the_check, .loops = MEMBERS_MAX)
 {
     uint32_t len = build((uint16_t)_i);
     uint32_t padding = _i % 2 == 0 ? 0 : HS_DIGEST_ENTRY_LEN;
@@ -55,9 +55,8 @@ START_TEST(a_digest_of_any_number_is_whole_and_passes_the_check)
         ck_assert_uint_eq(ext.data[i], 0); /* and not what was there before */
     ck_assert_uint_eq(buf[len], DIRT);
 }
-END_TEST
 
-START_TEST(a_digest_of_another_count_than_its_length_is_malformed)
+TEST(a_digest_of_another_count_than_its_length_is_malformed)
 {
     uint32_t len = build(8), count = HS_HDR_LEN + HS_X_DATA + HS_X_DIGEST_COUNT;
 
@@ -68,9 +67,8 @@ START_TEST(a_digest_of_another_count_than_its_length_is_malformed)
         ck_assert_int_eq(hs_view_ext_err(&v), n == 7 || n == 8 ? HS_WIRE_OK : HS_WIRE_EXT_DATA);
     }
 }
-END_TEST
 
-START_TEST(a_digest_that_is_cut_is_malformed)
+TEST(a_digest_that_is_cut_is_malformed)
 {
     for (uint32_t len = build(8) - 8; len > HS_HDR_LEN; len -= 8) {
         hs_put32(buf + HS_OFF_TOTLEN, len);
@@ -82,27 +80,12 @@ START_TEST(a_digest_that_is_cut_is_malformed)
         build(8);
     }
 }
-END_TEST
 
-START_TEST(a_digest_shows_its_clock_and_how_many_it_speaks_of)
+TEST(a_digest_shows_its_clock_and_how_many_it_speaks_of)
 {
     struct hs_ext ext = digest(build(5));
     char text[200];
 
     hs_wire_ext_text(&ext, text, sizeof(text));
     ck_assert_str_eq(text, "ext=digest len=32 wall=1700000000 members=5");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("wire digest");
-    TCase *tc = tcase_create("digest");
-
-    tcase_add_loop_test(tc, a_digest_of_any_number_is_whole_and_passes_the_check, 0, MEMBERS_MAX);
-    tcase_add_test(tc, a_digest_of_another_count_than_its_length_is_malformed);
-    tcase_add_test(tc, a_digest_that_is_cut_is_malformed);
-    tcase_add_test(tc, a_digest_shows_its_clock_and_how_many_it_speaks_of);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

@@ -53,7 +53,7 @@ static uint32_t first_ext(void)
     return HS_HDR_LEN + (uint32_t)hs_get16(base + HS_OFF_COUNT) * HS_GOSSIP_LEN;
 }
 
-START_TEST(bytes_after_the_gossip_are_read_with_the_flag_only)
+TEST(bytes_after_the_gossip_are_read_with_the_flag_only)
 {
     load("redis-6.2-PING");
     ck_assert_int_eq(resized(base_len + 8), HS_WIRE_OK);
@@ -62,9 +62,8 @@ START_TEST(bytes_after_the_gossip_are_read_with_the_flag_only)
     base[HS_OFF_MFLAGS] = 0;
     passes(base_len, 0, HS_WIRE_EXTENSION);
 }
-END_TEST
 
-START_TEST(without_the_flag_the_extension_count_is_not_believed)
+TEST(without_the_flag_the_extension_count_is_not_believed)
 {
     load("redis-6.2-PING");
     hs_put16(base + HS_OFF_EXTENSIONS, 7);
@@ -72,18 +71,16 @@ START_TEST(without_the_flag_the_extension_count_is_not_believed)
     ck_assert_uint_eq(v.ext_n, 0);
     ck_assert_uint_eq(v.ext_off, v.len);
 }
-END_TEST
 
-START_TEST(the_flag_without_extensions_is_fine)
+TEST(the_flag_without_extensions_is_fine)
 {
     load("redis-6.2-PING");
     base[HS_OFF_MFLAGS] = HS_MFLAG_EXT_DATA;
     ck_assert_int_eq(verdict(base_len), HS_WIRE_OK);
     ck_assert_uint_eq(v.ext_n, 0);
 }
-END_TEST
 
-START_TEST(extensions_are_read_that_are_there_and_told_of)
+TEST(extensions_are_read_that_are_there_and_told_of)
 {
     hs_put16(base + HS_OFF_EXTENSIONS, 2);
     passes(base_len, 2, HS_WIRE_EXTENSION);
@@ -92,9 +89,8 @@ START_TEST(extensions_are_read_that_are_there_and_told_of)
     hs_put16(base + HS_OFF_EXTENSIONS, UINT16_MAX);
     passes(base_len, 3, HS_WIRE_EXTENSION);
 }
-END_TEST
 
-START_TEST(an_extension_length_is_a_multiple_of_eight_within_the_frame)
+TEST(an_extension_length_is_a_multiple_of_eight_within_the_frame)
 {
     uint32_t off = first_ext();
 
@@ -112,9 +108,8 @@ START_TEST(an_extension_length_is_a_multiple_of_eight_within_the_frame)
     hs_put32(base + off, 0x10000 + 32); /* stock servers look at 16 bits of it only */
     passes(base_len, 0, HS_WIRE_EXTENSION);
 }
-END_TEST
 
-START_TEST(an_unknown_extension_is_skipped_by_its_length)
+TEST(an_unknown_extension_is_skipped_by_its_length)
 {
     uint32_t off = first_ext();
 
@@ -122,10 +117,9 @@ START_TEST(an_unknown_extension_is_skipped_by_its_length)
     memset(base + off + HS_X_DATA, 0xff, 24);
     passes(base_len, 3, HS_WIRE_OK);
 }
-END_TEST
 
 /* Valkey's fourth is an address, a text; that of Redis a secret of 40 bytes without NUL. */
-START_TEST(a_number_means_what_the_family_of_its_sender_means)
+TEST(a_number_means_what_the_family_of_its_sender_means)
 {
     uint32_t off = first_ext() + 32 + 16; /* the shard id: 40 bytes too */
     struct hs_ext ext;
@@ -139,9 +133,8 @@ START_TEST(a_number_means_what_the_family_of_its_sender_means)
     hs_put16(base + HS_OFF_FLAGS, HS_NODE_MASTER | HS_NODE_LIGHT);
     passes(base_len, 3, HS_WIRE_EXT_DATA);
 }
-END_TEST
 
-START_TEST(a_string_extension_holds_its_nul)
+TEST(a_string_extension_holds_its_nul)
 {
     static const uint16_t strings[] = {HS_EXT_HOSTNAME, HS_EXT_HUMAN_NODENAME, HS_EXT_CLIENT_IPV4,
                                        HS_EXT_CLIENT_IPV6};
@@ -156,9 +149,8 @@ START_TEST(a_string_extension_holds_its_nul)
         passes(base_len, 3, HS_WIRE_OK);
     }
 }
-END_TEST
 
-START_TEST(a_string_extension_without_data_is_malformed)
+TEST(a_string_extension_without_data_is_malformed)
 {
     load("redis-6.2-PING");
     base[HS_OFF_MFLAGS] = HS_MFLAG_EXT_DATA;
@@ -167,9 +159,8 @@ START_TEST(a_string_extension_without_data_is_malformed)
     ck_assert_int_eq(resized(base_len + 8), HS_WIRE_OK);
     passes(base_len + 8, 1, HS_WIRE_EXT_DATA);
 }
-END_TEST
 
-START_TEST(a_string_extension_is_at_most_255_characters)
+TEST(a_string_extension_is_at_most_255_characters)
 {
     load("redis-6.2-PING");
     base[HS_OFF_MFLAGS] = HS_MFLAG_EXT_DATA;
@@ -180,9 +171,8 @@ START_TEST(a_string_extension_is_at_most_255_characters)
     base[base_len + 8 + HS_HOSTNAME_MAX] = 'x';
     passes(base_len + 8 + 264, 1, HS_WIRE_EXT_DATA);
 }
-END_TEST
 
-START_TEST(ids_in_extensions_are_whole_and_valid)
+TEST(ids_in_extensions_are_whole_and_valid)
 {
     uint32_t shard = first_ext() + 32 + 16, forgotten;
 
@@ -202,25 +192,5 @@ START_TEST(ids_in_extensions_are_whole_and_valid)
     hs_put16(base + forgotten + HS_X_TYPE, HS_EXT_SHARDID); /* 48 bytes, not 40 */
     ck_assert_int_eq(ext_verdict(base_len), HS_WIRE_EXT_DATA);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("wire extensions");
-    TCase *tc = tcase_create("verdicts");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_add_test(tc, bytes_after_the_gossip_are_read_with_the_flag_only);
-    tcase_add_test(tc, without_the_flag_the_extension_count_is_not_believed);
-    tcase_add_test(tc, the_flag_without_extensions_is_fine);
-    tcase_add_test(tc, extensions_are_read_that_are_there_and_told_of);
-    tcase_add_test(tc, an_extension_length_is_a_multiple_of_eight_within_the_frame);
-    tcase_add_test(tc, an_unknown_extension_is_skipped_by_its_length);
-    tcase_add_test(tc, a_number_means_what_the_family_of_its_sender_means);
-    tcase_add_test(tc, a_string_extension_holds_its_nul);
-    tcase_add_test(tc, a_string_extension_without_data_is_malformed);
-    tcase_add_test(tc, a_string_extension_is_at_most_255_characters);
-    tcase_add_test(tc, ids_in_extensions_are_whole_and_valid);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

@@ -28,7 +28,7 @@ static enum hs_wire_err framed(size_t n, uint32_t *len)
     return e;
 }
 
-START_TEST(a_full_frame_is_known_after_eight_bytes)
+TEST(a_full_frame_is_known_after_eight_bytes)
 {
     uint32_t len = 0;
 
@@ -38,9 +38,8 @@ START_TEST(a_full_frame_is_known_after_eight_bytes)
     ck_assert_uint_eq(len, HS_HDR_LEN);
     ck_assert_int_eq(framed(HS_FRAME_PEEK, &len), HS_WIRE_OK);
 }
-END_TEST
 
-START_TEST(a_wrong_signature_shows_at_its_first_wrong_byte)
+TEST(a_wrong_signature_shows_at_its_first_wrong_byte)
 {
     uint32_t len;
 
@@ -51,9 +50,8 @@ START_TEST(a_wrong_signature_shows_at_its_first_wrong_byte)
             ck_assert_int_eq(framed(n, &len), n <= i ? HS_WIRE_MORE : HS_WIRE_SIGNATURE);
     }
 }
-END_TEST
 
-START_TEST(a_short_frame_waits_for_its_type_and_must_be_light)
+TEST(a_short_frame_waits_for_its_type_and_must_be_light)
 {
     uint32_t len = 0;
 
@@ -65,9 +63,8 @@ START_TEST(a_short_frame_waits_for_its_type_and_must_be_light)
     ck_assert_int_eq(framed(HS_FRAME_PEEK, &len), HS_WIRE_OK);
     ck_assert_uint_eq(len, HS_HDR_LEN - 1);
 }
-END_TEST
 
-START_TEST(no_frame_is_shorter_than_a_light_header)
+TEST(no_frame_is_shorter_than_a_light_header)
 {
     uint32_t len;
 
@@ -79,9 +76,8 @@ START_TEST(no_frame_is_shorter_than_a_light_header)
     hs_put32(start + HS_OFF_TOTLEN, 0);
     ck_assert_int_eq(framed(8, &len), HS_WIRE_SHORT);
 }
-END_TEST
 
-START_TEST(the_bound_is_inclusive)
+TEST(the_bound_is_inclusive)
 {
     uint32_t len = 0;
 
@@ -93,9 +89,8 @@ START_TEST(the_bound_is_inclusive)
     hs_put32(start + HS_OFF_TOTLEN, UINT32_MAX);
     ck_assert_int_eq(framed(8, &len), HS_WIRE_TOO_LONG);
 }
-END_TEST
 
-START_TEST(the_longest_frame_grows_with_the_cluster)
+TEST(the_longest_frame_grows_with_the_cluster)
 {
     uint32_t before = 0;
 
@@ -111,9 +106,8 @@ START_TEST(the_longest_frame_grows_with_the_cluster)
     /* The count field has 16 bits, so a larger cluster cannot send more. */
     ck_assert_uint_eq(hs_wire_frame_max(UINT32_MAX), hs_wire_frame_max(65535));
 }
-END_TEST
 
-START_TEST(every_verdict_and_type_has_its_own_name)
+TEST(every_verdict_and_type_has_its_own_name)
 {
     for (unsigned a = 0; a < HS_WIRE_ERRS; a++)
         for (unsigned b = 0; b < a; b++)
@@ -128,21 +122,5 @@ START_TEST(every_verdict_and_type_has_its_own_name)
     ck_assert_ptr_null(hs_wire_type_name(UINT16_MAX));
     ck_assert_str_eq(hs_wire_err_str(HS_WIRE_ERRS), "unknown");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("wire frame");
-    TCase *tc = tcase_create("framing");
-
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_add_test(tc, a_full_frame_is_known_after_eight_bytes);
-    tcase_add_test(tc, a_wrong_signature_shows_at_its_first_wrong_byte);
-    tcase_add_test(tc, a_short_frame_waits_for_its_type_and_must_be_light);
-    tcase_add_test(tc, no_frame_is_shorter_than_a_light_header);
-    tcase_add_test(tc, the_bound_is_inclusive);
-    tcase_add_test(tc, the_longest_frame_grows_with_the_cluster);
-    tcase_add_test(tc, every_verdict_and_type_has_its_own_name);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

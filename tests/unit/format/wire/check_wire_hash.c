@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-START_TEST(every_slot_changes_the_hash)
+TEST(every_slot_changes_the_hash)
 {
     uint8_t slots[HS_SLOTS_BYTES] = {0};
     uint64_t none = hs_wire_slots_hash(slots);
@@ -20,7 +20,6 @@ START_TEST(every_slot_changes_the_hash)
         slots[slot / 8] = 0;
     }
 }
-END_TEST
 
 static int by_value(const void *a, const void *b)
 {
@@ -29,7 +28,7 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-START_TEST(moving_one_slot_never_repeats_a_hash)
+TEST(moving_one_slot_never_repeats_a_hash)
 {
     enum { TRIALS = 40000 };
     static uint64_t seen[TRIALS];
@@ -54,9 +53,8 @@ START_TEST(moving_one_slot_never_repeats_a_hash)
     for (uint32_t i = 1; i < n; i++)
         ck_assert_uint_ne(seen[i - 1], seen[i]);
 }
-END_TEST
 
-START_TEST(a_word_that_cancels_a_factor_does_not_hide_what_was_before_it)
+TEST(a_word_that_cancels_a_factor_does_not_hide_what_was_before_it)
 {
     /* Lane 0's key: the second factor becomes zero, and with it the product. */
     static const uint64_t key = 0x243f6a8885a308d3;
@@ -68,9 +66,8 @@ START_TEST(a_word_that_cancels_a_factor_does_not_hide_what_was_before_it)
     slots[0] = 1;
     ck_assert_uint_ne(hs_wire_slots_hash(slots), before);
 }
-END_TEST
 
-START_TEST(the_same_bytes_at_another_place_are_another_bitmap)
+TEST(the_same_bytes_at_another_place_are_another_bitmap)
 {
     enum { PLACES = HS_SLOTS_BYTES / 8 };
     static uint64_t seen[PLACES];
@@ -85,18 +82,4 @@ START_TEST(the_same_bytes_at_another_place_are_another_bitmap)
     qsort(seen, PLACES, sizeof(seen[0]), by_value);
     for (uint32_t i = 1; i < PLACES; i++)
         ck_assert_uint_ne(seen[i - 1], seen[i]);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("wire hash");
-    TCase *tc = tcase_create("hash");
-
-    tcase_add_test(tc, every_slot_changes_the_hash);
-    tcase_add_test(tc, moving_one_slot_never_repeats_a_hash);
-    tcase_add_test(tc, a_word_that_cancels_a_factor_does_not_hide_what_was_before_it);
-    tcase_add_test(tc, the_same_bytes_at_another_place_are_another_bitmap);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

@@ -53,7 +53,7 @@ static void assert_same_bytes(const uint8_t *a, const uint8_t *b, size_t n)
         ck_assert_mem_eq(a, b, n);
 }
 
-START_TEST(a_heartbeat_has_48_bytes)
+TEST(a_heartbeat_has_48_bytes)
 {
     struct hs_view v;
     char text[128];
@@ -70,9 +70,8 @@ START_TEST(a_heartbeat_has_48_bytes)
                            "current_epoch=3 offset=4 items=0");
     ck_assert_int_eq(wire_verdict(frame, 47, &v), HS_WIRE_PAYLOAD);
 }
-END_TEST
 
-START_TEST(an_item_is_read_as_it_was_written)
+TEST(an_item_is_read_as_it_was_written, .loops = ITEMS_N)
 {
     const struct hs_item *sent = &ITEMS[_i].item;
     uint32_t len = hs_wire_put_item(first, sent), off = HS_MESH_HDR_LEN;
@@ -93,9 +92,8 @@ START_TEST(an_item_is_read_as_it_was_written)
         ck_assert_mem_eq(got.data, sent->data, sent->data_len);
     ck_assert(!hs_wire_item_next(&v, &off, &got));
 }
-END_TEST
 
-START_TEST(a_shortened_item_is_refused)
+TEST(a_shortened_item_is_refused, .loops = ITEMS_N)
 {
     uint32_t len = hs_wire_put_item(first, &ITEMS[_i].item);
 
@@ -106,9 +104,8 @@ START_TEST(a_shortened_item_is_refused)
         ck_assert_int_eq(verdict(cut), HS_WIRE_PAYLOAD);
     }
 }
-END_TEST
 
-START_TEST(a_field_out_of_range_is_refused)
+TEST(a_field_out_of_range_is_refused)
 {
     static const struct {
         uint32_t item, off;
@@ -127,9 +124,8 @@ START_TEST(a_field_out_of_range_is_refused)
         ck_assert_msg(verdict(len) == HS_WIRE_PAYLOAD, "case %zu", i);
     }
 }
-END_TEST
 
-START_TEST(an_unknown_item_is_skipped_unless_it_has_no_length)
+TEST(an_unknown_item_is_skipped_unless_it_has_no_length)
 {
     memcpy(first, "\0\x63\0\x06xy", 6);
     uint32_t len = 6 + hs_wire_put_item(first + 6, &ITEMS[STATUS].item);
@@ -138,7 +134,6 @@ START_TEST(an_unknown_item_is_skipped_unless_it_has_no_length)
     hs_put16(first + 2, 0);
     ck_assert_int_eq(verdict(len), HS_WIRE_PAYLOAD);
 }
-END_TEST
 
 static const struct {
     uint8_t form;
@@ -149,7 +144,7 @@ static const struct {
                {HS_TALLY_IDS, 79, false},
                {2, 40, false}};
 
-START_TEST(a_tally_is_a_bitmap_or_a_list_of_whole_ids)
+TEST(a_tally_is_a_bitmap_or_a_list_of_whole_ids, .loops = 4)
 {
     struct hs_item item = {.type = HS_ITEM_TALLY,
                            .id = BYTES(ID_A),
@@ -158,20 +153,4 @@ START_TEST(a_tally_is_a_bitmap_or_a_list_of_whole_ids)
                            .data_len = TALLIES[_i].len};
 
     ck_assert_int_eq(verdict(hs_wire_put_item(first, &item)) == HS_WIRE_OK, TALLIES[_i].is_valid);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("wire mesh");
-    TCase *tc = tcase_create("frames");
-
-    tcase_add_test(tc, a_heartbeat_has_48_bytes);
-    tcase_add_loop_test(tc, an_item_is_read_as_it_was_written, 0, ITEMS_N);
-    tcase_add_loop_test(tc, a_shortened_item_is_refused, 0, ITEMS_N);
-    tcase_add_test(tc, a_field_out_of_range_is_refused);
-    tcase_add_test(tc, an_unknown_item_is_skipped_unless_it_has_no_length);
-    tcase_add_loop_test(tc, a_tally_is_a_bitmap_or_a_list_of_whole_ids, 0, 4);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

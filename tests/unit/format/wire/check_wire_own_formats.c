@@ -23,7 +23,7 @@ static void check_pong(uint16_t ext_n, uint32_t ext_len)
     ck_assert_int_eq(hs_wire_check(frame, HS_HDR_LEN + ext_len, &view), HS_WIRE_OK);
 }
 
-START_TEST(definitions_and_their_request_carry_the_member_and_the_hash)
+TEST(definitions_and_their_request_carry_the_member_and_the_hash, .loops = 2)
 {
     struct hs_item got, sent = {.type = _i == 0 ? HS_ITEM_DEFINITIONS_WANTED : HS_ITEM_DEFINITIONS,
                                 .id = ID_A,
@@ -42,9 +42,8 @@ START_TEST(definitions_and_their_request_carry_the_member_and_the_hash)
     sent.id = (const uint8_t *)"!aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
     ck_assert_int_eq(check_item(&sent), HS_WIRE_PAYLOAD);
 }
-END_TEST
 
-START_TEST(a_tally_with_too_many_ids_is_refused)
+TEST(a_tally_with_too_many_ids_is_refused)
 {
     static const uint8_t ids[(HS_TALLY_IDS_MAX + 1) * HS_ID_LEN];
     struct hs_item tally = {.type = HS_ITEM_TALLY, .id = ID_A, .small = HS_TALLY_IDS, .data = ids};
@@ -54,9 +53,8 @@ START_TEST(a_tally_with_too_many_ids_is_refused)
     tally.data_len += HS_ID_LEN;
     ck_assert_int_eq(check_item(&tally), HS_WIRE_PAYLOAD);
 }
-END_TEST
 
-START_TEST(a_roll_call_is_cut_to_its_limit)
+TEST(a_roll_call_is_cut_to_its_limit)
 {
     const uint8_t *entries;
 
@@ -64,15 +62,13 @@ START_TEST(a_roll_call_is_cut_to_its_limit)
     ck_assert_uint_eq(hs_wire_roll_call(&view, &entries), HS_ROLL_IDS_MAX);
     ck_assert_ptr_eq(entries, frame + HS_HDR_LEN + HS_X_DATA);
 }
-END_TEST
 
-START_TEST(a_frame_without_a_life_extension_reads_as_zero)
+TEST(a_frame_without_a_life_extension_reads_as_zero)
 {
     check_pong(1,
                hs_wire_put_ext_string(frame + HS_HDR_LEN, HS_EXT_HOSTNAME, "a-rather-long-name"));
     ck_assert_uint_eq(hs_wire_life(&view).process, 0);
 }
-END_TEST
 
 static void assert_ext_text(uint32_t ext_len, const char *expected)
 {
@@ -86,7 +82,7 @@ static void assert_ext_text(uint32_t ext_len, const char *expected)
     ck_assert_str_eq(text, expected);
 }
 
-START_TEST(tags_and_client_ports_are_shown_with_their_values)
+TEST(tags_and_client_ports_are_shown_with_their_values)
 {
     uint8_t *ext = frame + HS_HDR_LEN;
 
@@ -96,7 +92,6 @@ START_TEST(tags_and_client_ports_are_shown_with_their_values)
     assert_ext_text(hs_wire_put_ext_port(ext, HS_EXT_CLIENT_TLS_PORT, 6380),
                     "ext=client-tls-port len=8 port=6380");
 }
-END_TEST
 
 static const struct {
     uint32_t off;
@@ -104,22 +99,20 @@ static const struct {
 } checksum_bytes[] = {
     {HS_OFF_FLEET, 1}, {HS_OFF_ABILITIES, 0x10}, {HS_OFF_MESH, HS_MESH_SPARSE + 1}};
 
-START_TEST(a_checksum_that_resembles_marks_is_not_taken_for_marks)
+TEST(a_checksum_that_resembles_marks_is_not_taken_for_marks, .loops = 3)
 {
     frame[HS_OFF_READS_FOLDED] = 1;
     ck_assert(hs_wire_marks(frame).is_hearsay);
     frame[checksum_bytes[_i].off] = checksum_bytes[_i].value;
     ck_assert(!hs_wire_marks(frame).is_hearsay);
 }
-END_TEST
 
-START_TEST(the_top_bit_of_an_unfolded_member_age_is_not_taken_for_folded_marks)
+TEST(the_top_bit_of_an_unfolded_member_age_is_not_taken_for_folded_marks)
 {
     frame[HS_OFF_READS_FOLDED] = 1;
     hs_put32(frame + HS_OFF_MEMBER_MS, 0x80000001);
     ck_assert_uint_eq(hs_wire_member_ms(frame), 0x80000001);
 }
-END_TEST
 
 static uint64_t stable_after_transfer(uint64_t stable)
 {
@@ -132,26 +125,8 @@ static uint64_t stable_after_transfer(uint64_t stable)
     return run.stable;
 }
 
-START_TEST(a_stable_position_far_behind_its_run_is_sent_as_unknown)
+TEST(a_stable_position_far_behind_its_run_is_sent_as_unknown)
 {
     ck_assert_uint_eq(stable_after_transfer(99000), 99000);
     ck_assert_uint_eq(stable_after_transfer(1), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("wire_own_formats");
-    TCase *tc = tcase_create("own_formats");
-
-    tcase_add_loop_test(tc, definitions_and_their_request_carry_the_member_and_the_hash, 0, 2);
-    tcase_add_test(tc, a_tally_with_too_many_ids_is_refused);
-    tcase_add_test(tc, a_roll_call_is_cut_to_its_limit);
-    tcase_add_test(tc, a_frame_without_a_life_extension_reads_as_zero);
-    tcase_add_test(tc, tags_and_client_ports_are_shown_with_their_values);
-    tcase_add_loop_test(tc, a_checksum_that_resembles_marks_is_not_taken_for_marks, 0, 3);
-    tcase_add_test(tc, the_top_bit_of_an_unfolded_member_age_is_not_taken_for_folded_marks);
-    tcase_add_test(tc, a_stable_position_far_behind_its_run_is_sent_as_unknown);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-START_TEST(an_id_is_forty_of_digits_and_small_letters)
+TEST(an_id_is_forty_of_digits_and_small_letters)
 {
     uint8_t id[HS_ID_LEN];
 
@@ -24,9 +24,8 @@ START_TEST(an_id_is_forty_of_digits_and_small_letters)
     }
     ck_assert(hs_wire_id_valid(id));
 }
-END_TEST
 
-START_TEST(an_address_is_terminated_whatever_the_sender_did)
+TEST(an_address_is_terminated_whatever_the_sender_did)
 {
     uint8_t src[HS_IP_LEN];
     char dst[HS_IP_LEN];
@@ -41,7 +40,6 @@ START_TEST(an_address_is_terminated_whatever_the_sender_did)
     for (size_t i = 9; i < HS_IP_LEN; i++)
         ck_assert_int_eq(dst[i], 0);
 }
-END_TEST
 
 /* The C library's parser is the judge; this module may not call it, the test may. */
 static void same_as_libc(const char *text)
@@ -52,7 +50,7 @@ static void same_as_libc(const char *text)
     ck_assert_msg(hs_wire_ip_valid(text) == good, "'%s' is %svalid", text, good ? "" : "in");
 }
 
-START_TEST(numeric_addresses_are_those_the_c_library_parses)
+TEST(numeric_addresses_are_those_the_c_library_parses)
 {
     static const char *const texts[] = {
         "",
@@ -116,9 +114,8 @@ START_TEST(numeric_addresses_are_those_the_c_library_parses)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
         same_as_libc(texts[i]);
 }
-END_TEST
 
-START_TEST(random_texts_are_judged_as_the_c_library_does)
+TEST(random_texts_are_judged_as_the_c_library_does)
 {
     static const char alphabet[] = "0125af:.::..";
     unsigned seed = 1;
@@ -133,18 +130,16 @@ START_TEST(random_texts_are_judged_as_the_c_library_does)
         same_as_libc(text);
     }
 }
-END_TEST
 
-START_TEST(an_address_longer_than_its_field_is_invalid)
+TEST(an_address_longer_than_its_field_is_invalid)
 {
     char text[64];
 
     memset(text, '0', sizeof(text)); /* not even terminated */
     ck_assert(!hs_wire_ip_valid(text));
 }
-END_TEST
 
-START_TEST(a_host_name_has_letters_digits_dots_and_hyphens)
+TEST(a_host_name_has_letters_digits_dots_and_hyphens)
 {
     char text[HS_HOSTNAME_MAX + 2] = "";
 
@@ -162,9 +157,8 @@ START_TEST(a_host_name_has_letters_digits_dots_and_hyphens)
     text[HS_HOSTNAME_MAX] = 'a';
     ck_assert(!hs_wire_hostname_valid(text));
 }
-END_TEST
 
-START_TEST(a_node_name_cannot_break_a_line_of_nodes_conf)
+TEST(a_node_name_cannot_break_a_line_of_nodes_conf)
 {
     static const char bad[] = " ,=\n\r\t\"'\\@{}\x7f\x01";
     char text[] = "a?c";
@@ -180,21 +174,5 @@ START_TEST(a_node_name_cannot_break_a_line_of_nodes_conf)
         ck_assert_msg(!hs_wire_nodename_valid(text), "character %d", bad[i]);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("wire read");
-    TCase *tc = tcase_create("texts");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, an_id_is_forty_of_digits_and_small_letters);
-    tcase_add_test(tc, an_address_is_terminated_whatever_the_sender_did);
-    tcase_add_test(tc, numeric_addresses_are_those_the_c_library_parses);
-    tcase_add_test(tc, random_texts_are_judged_as_the_c_library_does);
-    tcase_add_test(tc, an_address_longer_than_its_field_is_invalid);
-    tcase_add_test(tc, a_host_name_has_letters_digits_dots_and_hyphens);
-    tcase_add_test(tc, a_node_name_cannot_break_a_line_of_nodes_conf);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 120);

@@ -279,7 +279,7 @@ static void compare_line(struct golden_frame *f, const char *line)
     ck_abort_msg("%s: a line nobody compares: %s", f->name, line);
 }
 
-START_TEST(each_frame_reads_as_its_description_says)
+TEST(each_frame_reads_as_its_description_says, .loops = names.n)
 {
     static struct golden_frame f;
     char path[GOLDEN_PATH_MAX], line[LINE_MAX_LEN];
@@ -306,22 +306,15 @@ START_TEST(each_frame_reads_as_its_description_says)
     ck_assert_uint_eq(f.v.marks & HS_VIEW_UNKNOWN, 0);
     ck_assert(hs_wire_gossip_valid(&f.v));
 }
-END_TEST
 
-START_TEST(all_captured_frames_were_found)
+TEST(all_captured_frames_were_found)
 {
     ck_assert_int_ge(names.n, GOLDEN_FRAMES_MIN);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
-    Suite *s = suite_create("wire golden");
-    TCase *tc = tcase_create("frames");
-
     golden_find(&names);
-    tcase_add_test(tc, all_captured_frames_were_found);
-    tcase_add_loop_test(tc, each_frame_reads_as_its_description_says, 0, names.n);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare);

@@ -40,7 +40,7 @@ static void assert_expands_to_the_pong(uint32_t len, const struct hs_record *sen
     ck_assert(got.is_forced == sent->is_forced);
 }
 
-START_TEST(slots_are_ranges_unless_the_bitmap_is_as_short)
+TEST(slots_are_ranges_unless_the_bitmap_is_as_short)
 {
     static const struct {
         uint32_t first, end, step, slots_len;
@@ -58,9 +58,8 @@ START_TEST(slots_are_ranges_unless_the_bitmap_is_as_short)
         ck_assert_uint_eq(hs_get16(record + SLOTS_LEN_OFF), CASES[i].slots_len);
     }
 }
-END_TEST
 
-START_TEST(a_replica_sends_slots_only_with_a_request_for_votes)
+TEST(a_replica_sends_slots_only_with_a_request_for_votes)
 {
     const struct hs_record asking = {.own_epoch = 2, .ask_epoch = 9, .is_forced = true};
     struct hs_node_id master;
@@ -71,9 +70,8 @@ START_TEST(a_replica_sends_slots_only_with_a_request_for_votes)
     pack(&master, &(struct hs_record){.own_epoch = 2});
     ck_assert_uint_eq(hs_get16(record + SLOTS_LEN_OFF), 0);
 }
-END_TEST
 
-START_TEST(ranges_must_ascend_within_the_slots)
+TEST(ranges_must_ascend_within_the_slots)
 {
     static const struct {
         uint16_t words[4], len;
@@ -92,9 +90,8 @@ START_TEST(ranges_must_ascend_within_the_slots)
                       "case %zu", i);
     }
 }
-END_TEST
 
-START_TEST(lengths_have_limits)
+TEST(lengths_have_limits)
 {
     hs_put16(record + SLOTS_LEN_OFF, HS_SLOTS_BYTES);
     ck_assert(wire_record_valid(record, HS_RECORD_MAX));
@@ -103,18 +100,4 @@ START_TEST(lengths_have_limits)
     ck_assert(!wire_record_valid(record, HS_RECORD_FIXED_LEN - 1));
     hs_put16(record + SLOTS_LEN_OFF, HS_SLOTS_BYTES + 4);
     ck_assert(!wire_record_valid(record, HS_RECORD_MAX));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("wire record");
-    TCase *tc = tcase_create("records");
-
-    tcase_add_test(tc, slots_are_ranges_unless_the_bitmap_is_as_short);
-    tcase_add_test(tc, a_replica_sends_slots_only_with_a_request_for_votes);
-    tcase_add_test(tc, ranges_must_ascend_within_the_slots);
-    tcase_add_test(tc, lengths_have_limits);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

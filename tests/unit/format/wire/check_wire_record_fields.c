@@ -35,7 +35,7 @@ static void assert_names(const char *const names[5])
 
 static const char *const valid[] = {"db1.example", "db1", "10.0.0.1", "2001:db8::1", "eu-west"};
 
-START_TEST(names_and_client_ports_reach_their_fields)
+TEST(names_and_client_ports_reach_their_fields)
 {
     uint32_t len = put_names(valid);
 
@@ -46,31 +46,27 @@ START_TEST(names_and_client_ports_reach_their_fields)
     ck_assert_uint_eq(fields.client_port, 6379);
     ck_assert_uint_eq(fields.client_tls_port, 6380);
 }
-END_TEST
 
-START_TEST(invalid_names_read_as_empty)
+TEST(invalid_names_read_as_empty)
 {
     read_record(HS_NODE_LIGHT, 5,
                 put_names((const char *[]){"db_1", "db 1", "10.0.0", "db1", "eu,west"}));
     assert_names((const char *[]){"", "", "", "", ""});
 }
-END_TEST
 
-START_TEST(the_extension_numbers_of_valkey_are_ignored_without_its_flag)
+TEST(the_extension_numbers_of_valkey_are_ignored_without_its_flag)
 {
     read_record(0, 5, put_names(valid));
     assert_names((const char *[]){valid[0], valid[1], "", "", ""});
 }
-END_TEST
 
-START_TEST(reading_stops_at_an_extension_that_overruns_the_record)
+TEST(reading_stops_at_an_extension_that_overruns_the_record)
 {
     read_record(HS_NODE_LIGHT, 5, put_names(valid) - 8);
     assert_names((const char *[]){valid[0], valid[1], valid[2], valid[3], ""});
 }
-END_TEST
 
-START_TEST(a_life_extension_holds_the_most_keys)
+TEST(a_life_extension_holds_the_most_keys)
 {
     struct hs_life_ext life = {.is_invited = true, .hold_s = 30};
 
@@ -82,29 +78,12 @@ START_TEST(a_life_extension_holds_the_most_keys)
     ck_assert_uint_eq(fields.life.hold_s, 30);
     ck_assert_mem_eq(&fields.life.keys, &life.keys, sizeof(life.keys));
 }
-END_TEST
 
-START_TEST(a_short_life_extension_reads_as_absent)
+TEST(a_short_life_extension_reads_as_absent)
 {
     hs_wire_put_ext_life(extensions, &(struct hs_life_ext){.reap_after_ms = 5, .process = 6});
     hs_put32(extensions + HS_X_LEN, HS_X_DATA + 8);
     read_record(HS_NODE_LIGHT, 1, HS_X_DATA + 8);
     ck_assert_uint_eq(fields.life.reap_after_ms, 0);
     ck_assert_uint_eq(fields.life.process, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("wire_record_fields");
-    TCase *tc = tcase_create("record_fields");
-
-    tcase_add_test(tc, names_and_client_ports_reach_their_fields);
-    tcase_add_test(tc, invalid_names_read_as_empty);
-    tcase_add_test(tc, the_extension_numbers_of_valkey_are_ignored_without_its_flag);
-    tcase_add_test(tc, reading_stops_at_an_extension_that_overruns_the_record);
-    tcase_add_test(tc, a_life_extension_holds_the_most_keys);
-    tcase_add_test(tc, a_short_life_extension_reads_as_absent);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

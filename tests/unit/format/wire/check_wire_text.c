@@ -18,7 +18,7 @@ static const char *line(const char *name)
     return text;
 }
 
-START_TEST(a_ping_shows_its_fields_in_wire_order)
+TEST(a_ping_shows_its_fields_in_wire_order)
 {
     ck_assert_str_eq(
         line("redis-7.2-PING-ext"),
@@ -27,9 +27,8 @@ START_TEST(a_ping_shows_its_fields_in_wire_order)
         "slaveof=f3f626f608da080ac30d7425abae532daa21dfbc myip=- extensions=3 pport=0 "
         "cport=42033 flags=slave,myself state=0 mflags=ext-data");
 }
-END_TEST
 
-START_TEST(a_gossip_entry_shows_its_fields_in_wire_order)
+TEST(a_gossip_entry_shows_its_fields_in_wire_order)
 {
     line("redis-7.2-PING-ext");
     hs_wire_gossip_text(&v, 0, text, sizeof(text));
@@ -37,9 +36,8 @@ START_TEST(a_gossip_entry_shows_its_fields_in_wire_order)
                            "ping_sent=1795334818 pong_received=1795334817 ip=127.0.0.1 port=22030 "
                            "cport=42030 flags=master,migrate-to pport=0");
 }
-END_TEST
 
-START_TEST(each_known_extension_shows_its_data)
+TEST(each_known_extension_shows_its_data)
 {
     static const char *const want[] = {
         "ext=hostname len=24 value=\"host-1.example.com\"",
@@ -62,24 +60,21 @@ START_TEST(each_known_extension_shows_its_data)
     hs_wire_ext_text(&ext, text, sizeof(text));
     ck_assert_str_eq(text, "ext=77 len=40");
 }
-END_TEST
 
-START_TEST(flags_of_valkey_9_have_names)
+TEST(flags_of_valkey_9_have_names)
 {
     ck_assert_ptr_nonnull(strstr(line("valkey-9.1-AUTH_REQUEST"),
                                  " flags=slave,myself,extensions,light,multi-meet,master-failed "));
 }
-END_TEST
 
-START_TEST(a_light_frame_has_no_header_to_show)
+TEST(a_light_frame_has_no_header_to_show)
 {
     ck_assert_str_eq(line("valkey-8.0-PUBLISH-LIGHT"),
                      "type=publish light len=39 channel_len=4 message_len=11 "
                      "channel=\"news\" message=\"hello world\"");
 }
-END_TEST
 
-START_TEST(bodies_follow_the_header)
+TEST(bodies_follow_the_header)
 {
     ck_assert_ptr_nonnull(strstr(line("redis-7.0-MODULE"),
                                  " module=00946e879a2debb5 payload_len=14 module_type=7 "
@@ -91,9 +86,8 @@ START_TEST(bodies_follow_the_header)
     ck_assert_ptr_nonnull(strstr(line("redis-7.0-FAIL"), " mflags=- about="));
     ck_assert_ptr_nonnull(strstr(line("redis-6.2-MEET"), " slaveof=- "));
 }
-END_TEST
 
-START_TEST(unknown_types_and_bits_are_numbers)
+TEST(unknown_types_and_bits_are_numbers)
 {
     golden_load("redis-6.2-PONG-first", frame);
     hs_put16(frame + HS_OFF_TYPE, 300);
@@ -105,9 +99,8 @@ START_TEST(unknown_types_and_bits_are_numbers)
     ck_assert_ptr_nonnull(strstr(text, " flags=master,32768 "));
     ck_assert_ptr_nonnull(strstr(text, " mflags=128"));
 }
-END_TEST
 
-START_TEST(slots_are_ranges)
+TEST(slots_are_ranges)
 {
     static const uint32_t slots[] = {0, 1, 2, 7, 100, 101, 16383};
 
@@ -121,9 +114,8 @@ START_TEST(slots_are_ranges)
     hs_wire_text(&v, text, sizeof(text));
     ck_assert_ptr_nonnull(strstr(text, " slots=0-2,7,100-101,16383 "));
 }
-END_TEST
 
-START_TEST(what_a_peer_wrote_is_escaped_and_cut)
+TEST(what_a_peer_wrote_is_escaped_and_cut)
 {
     struct hs_publish pub = {.channel = (const uint8_t *)"a\"\\\n\x1b\xff", .channel_len = 6};
     uint8_t message[100];
@@ -138,9 +130,8 @@ START_TEST(what_a_peer_wrote_is_escaped_and_cut)
     ck_assert_ptr_nonnull(strstr(text, "channel=\"a\\x22\\x5c\\x0a\\x1b\\xff\" "));
     ck_assert_uint_eq(strlen(strstr(text, "message=\"")), strlen("message=\"\"...") + 64);
 }
-END_TEST
 
-START_TEST(an_id_or_address_with_control_characters_is_escaped)
+TEST(an_id_or_address_with_control_characters_is_escaped)
 {
     golden_load("redis-6.2-PING", frame);
     frame[HS_OFF_SENDER] = '\n';
@@ -151,9 +142,8 @@ START_TEST(an_id_or_address_with_control_characters_is_escaped)
     hs_wire_gossip_text(&v, 0, text, sizeof(text));
     ck_assert_ptr_null(strchr(text, '\r'));
 }
-END_TEST
 
-START_TEST(bad_gossip_is_said)
+TEST(bad_gossip_is_said)
 {
     golden_load("redis-6.2-PING", frame);
     frame[HS_HDR_LEN] = 'X';
@@ -161,9 +151,8 @@ START_TEST(bad_gossip_is_said)
     hs_wire_text(&v, text, sizeof(text));
     ck_assert_str_eq(text + strlen(text) - strlen(" bad-gossip"), " bad-gossip");
 }
-END_TEST
 
-START_TEST(a_line_is_cut_to_its_buffer_and_terminated)
+TEST(a_line_is_cut_to_its_buffer_and_terminated)
 {
     char whole[TEXT_MAX];
 
@@ -179,26 +168,4 @@ START_TEST(a_line_is_cut_to_its_buffer_and_terminated)
         ck_assert_mem_eq(text, whole, n - 1);
     }
     ck_assert_uint_eq(hs_wire_text(&v, NULL, 0), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("wire text");
-    TCase *tc = tcase_create("lines");
-
-    tcase_add_test(tc, a_ping_shows_its_fields_in_wire_order);
-    tcase_add_test(tc, a_gossip_entry_shows_its_fields_in_wire_order);
-    tcase_add_test(tc, each_known_extension_shows_its_data);
-    tcase_add_test(tc, flags_of_valkey_9_have_names);
-    tcase_add_test(tc, a_light_frame_has_no_header_to_show);
-    tcase_add_test(tc, bodies_follow_the_header);
-    tcase_add_test(tc, unknown_types_and_bits_are_numbers);
-    tcase_add_test(tc, slots_are_ranges);
-    tcase_add_test(tc, what_a_peer_wrote_is_escaped_and_cut);
-    tcase_add_test(tc, an_id_or_address_with_control_characters_is_escaped);
-    tcase_add_test(tc, bad_gossip_is_said);
-    tcase_add_test(tc, a_line_is_cut_to_its_buffer_and_terminated);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

@@ -34,7 +34,7 @@ static void ck_text(uint32_t len, const char *expected)
     ck_assert_str_eq(text, expected);
 }
 
-START_TEST(a_run_has_a_header_and_bodies)
+TEST(a_run_has_a_header_and_bodies)
 {
     uint32_t len = build_run(9, 2), n;
     struct hs_publish p;
@@ -47,9 +47,8 @@ START_TEST(a_run_has_a_header_and_bodies)
     for (uint32_t cut = HS_LIGHT_HDR_LEN; cut <= len + 1; cut++)
         ck_assert_int_eq(wire_verdict(frame, cut, &v) == HS_WIRE_OK, cut == len);
 }
-END_TEST
 
-START_TEST(a_run_that_is_empty_or_beyond_the_last_number_is_refused)
+TEST(a_run_that_is_empty_or_beyond_the_last_number_is_refused)
 {
     ck_assert_int_eq(wire_verdict(frame, build_run(0, 0), &v), HS_WIRE_PAYLOAD);
     ck_assert_int_eq(wire_verdict(frame, build_run(UINT64_MAX, 2), &v), HS_WIRE_PAYLOAD);
@@ -57,9 +56,8 @@ START_TEST(a_run_that_is_empty_or_beyond_the_last_number_is_refused)
                      HS_WIRE_PAYLOAD);
     ck_assert_int_eq(wire_verdict(frame, build_run(HS_TREE_NUMBER_MAX - 3, 2), &v), HS_WIRE_OK);
 }
-END_TEST
 
-START_TEST(only_an_announcement_to_the_parent_has_positions)
+TEST(only_an_announcement_to_the_parent_has_positions)
 {
     struct hs_announcement got, a = {.key = 1, .incarnation = 2, .next = 4, .held_n = 3};
     uint32_t off = HS_TREE_HDR_LEN;
@@ -78,7 +76,6 @@ START_TEST(only_an_announcement_to_the_parent_has_positions)
     for (uint32_t cut = HS_LIGHT_HDR_LEN; cut < len; cut++)
         ck_assert_int_eq(wire_verdict(frame, cut, &v) == HS_WIRE_OK, cut == HS_TREE_HDR_LEN);
 }
-END_TEST
 
 static const struct {
     struct hs_announcement a;
@@ -91,7 +88,7 @@ static const struct {
     {{.flags = HS_TREE_NOTICE}, 17},
 };
 
-START_TEST(with_paths_an_announcement_ends_with_its_path_or_is_short)
+TEST(with_paths_an_announcement_ends_with_its_path_or_is_short, .loops = 4)
 {
     struct hs_announcement got, a = WITH_PATHS[_i].a;
     uint32_t off = HS_TREE_HDR_LEN;
@@ -110,27 +107,11 @@ START_TEST(with_paths_an_announcement_ends_with_its_path_or_is_short)
     for (uint32_t cut = HS_LIGHT_HDR_LEN; cut < len; cut++)
         ck_assert_int_eq(wire_verdict(frame, cut, &v) == HS_WIRE_OK, cut == HS_TREE_HDR_LEN);
 }
-END_TEST
 
 static const struct hs_announcement IMPOSSIBLE[] = {
     {.next = 3, .held_n = 4}, {.next = HS_TREE_NUMBER_MAX}, {.incarnation = HS_TREE_NUMBER_MAX}};
 
-START_TEST(an_impossible_announcement_is_refused)
+TEST(an_impossible_announcement_is_refused, .loops = 3)
 {
     ck_assert_int_eq(wire_verdict(frame, build_tree(IMPOSSIBLE[_i]), &v), HS_WIRE_PAYLOAD);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("wire_tree");
-    TCase *t = tcase_create("frames");
-
-    tcase_add_test(t, a_run_has_a_header_and_bodies);
-    tcase_add_test(t, a_run_that_is_empty_or_beyond_the_last_number_is_refused);
-    tcase_add_test(t, only_an_announcement_to_the_parent_has_positions);
-    tcase_add_loop_test(t, with_paths_an_announcement_ends_with_its_path_or_is_short, 0, 4);
-    tcase_add_loop_test(t, an_impossible_announcement_is_refused, 0, 3);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
 }

@@ -6,7 +6,7 @@
 
 enum { BEGAN_MS = 1000, NODE_TIMEOUT_MS = 3000 };
 
-START_TEST(each_end_of_an_ask_has_its_step)
+TEST(each_end_of_an_ask_has_its_step, .loops = 32)
 {
     static const struct {
         uint32_t silent_n, new_n;
@@ -30,9 +30,8 @@ START_TEST(each_end_of_an_ask_has_its_step)
     if (step == HS_COUNT_ASKS_AGAIN)
         ck_assert_int_eq(count.asks_at - now.ms, cover.silent_n > 0 ? HS_COUNT_PAUSE_MS : 0);
 }
-END_TEST
 
-START_TEST(a_member_that_stays_ok_and_silent_fails_the_count_after_few_asks)
+TEST(a_member_that_stays_ok_and_silent_fails_the_count_after_few_asks, .loops = 3)
 {
     static const struct {
         int64_t node_timeout_ms, patience_ms;
@@ -50,9 +49,8 @@ START_TEST(a_member_that_stays_ok_and_silent_fails_the_count_after_few_asks)
     ck_assert_int_eq(now.ms - BEGAN_MS, rows[_i].patience_ms + HS_COUNT_PAUSE_MS);
     ck_assert_int_eq(asks_n, rows[_i].asks_n);
 }
-END_TEST
 
-START_TEST(endless_joins_do_not_keep_a_count_open)
+TEST(endless_joins_do_not_keep_a_count_open)
 {
     struct hs_count count = hs_count_begin((hs_mono){BEGAN_MS}, NODE_TIMEOUT_MS);
     struct hs_count_cover cover = {.new_n = 1};
@@ -62,16 +60,4 @@ START_TEST(endless_joins_do_not_keep_a_count_open)
                          HS_COUNT_ASKS_AGAIN);
     ck_assert_int_eq(count.timeout_ms, HS_COUNT_TIMEOUT_MS);
     ck_assert_int_eq(hs_count_next(&count, (hs_mono){BEGAN_MS + 9}, &cover), HS_COUNT_REPLIES);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("asks counts");
-    TCase *t = tcase_create("counts");
-    tcase_add_loop_test(t, each_end_of_an_ask_has_its_step, 0, 32);
-    tcase_add_loop_test(t, a_member_that_stays_ok_and_silent_fails_the_count_after_few_asks, 0, 3);
-    tcase_add_test(t, endless_joins_do_not_keep_a_count_open);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

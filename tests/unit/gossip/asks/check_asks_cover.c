@@ -29,7 +29,7 @@ static void start_count(void)
 }
 
 /* The third member's answer comes last, so the second member has time for its history. */
-START_TEST(an_ask_covers_the_members_that_are_ok_at_its_end)
+TEST(an_ask_covers_the_members_that_are_ok_at_its_end, .loops = STATES * STATES * ANSWERS * 2)
 {
     enum state first = (enum state)(_i % STATES), last = (enum state)(_i / STATES % STATES);
     enum answer answer = (enum answer)(_i / STATES / STATES % ANSWERS);
@@ -60,18 +60,16 @@ START_TEST(an_ask_covers_the_members_that_are_ok_at_its_end)
     if (first == OK && last == OK && !is_counted)
         ck_assert_uint_eq(cover.new_n, is_successor);
 }
-END_TEST
 
-START_TEST(an_ask_never_waits_for_a_member_that_is_not_ok)
+TEST(an_ask_never_waits_for_a_member_that_is_not_ok, .from = SUSPECTED, .loops = STATES)
 {
     becomes((enum state)_i, false);
     start_count();
     confirms(2, THIRD_N);
     ck_assert_uint_eq(covers_n, 1);
 }
-END_TEST
 
-START_TEST(own_counts_take_no_place_of_an_ask)
+TEST(own_counts_take_no_place_of_an_ask)
 {
     for (int i = 0; i < 2 * HS_ASKS_OPEN_MAX; i++)
         start_count();
@@ -83,9 +81,8 @@ START_TEST(own_counts_take_no_place_of_an_ask)
     confirms(2, THIRD_N);
     ck_assert_uint_eq(cover.subscribers_n, OWN_N + SECOND_N + THIRD_N);
 }
-END_TEST
 
-START_TEST(other_members_counts_displace_no_ask)
+TEST(other_members_counts_displace_no_ask)
 {
     struct hs_publish message = {question, question, 0, sizeof(question)};
     struct hs_run run = {
@@ -102,19 +99,5 @@ START_TEST(other_members_counts_displace_no_ask)
     ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 1);
     ck_assert_ptr_nonnull(table_find(asks, &oldest));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("asks cover");
-    TCase *t = tcase_create("cover");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_set_timeout(t, 60);
-    tcase_add_loop_test(t, an_ask_covers_the_members_that_are_ok_at_its_end, 0,
-                        STATES * STATES * ANSWERS * 2);
-    tcase_add_loop_test(t, an_ask_never_waits_for_a_member_that_is_not_ok, SUSPECTED, STATES);
-    tcase_add_test(t, own_counts_take_no_place_of_an_ask);
-    tcase_add_test(t, other_members_counts_displace_no_ask);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60);

@@ -18,7 +18,7 @@ static bool reply(uint32_t len)
     return reply_from(0, 1, len) || reply_from(1, 1, len);
 }
 
-START_TEST(a_second_reply_takes_no_place)
+TEST(a_second_reply_takes_no_place, .loops = 2)
 {
     played.members_n = 1;
     start(true);
@@ -34,9 +34,8 @@ START_TEST(a_second_reply_takes_no_place)
     ck_assert_int_eq(result->answers_n, _i ? 2 : 1);
     ck_assert_int_eq(result->unanswered_n, _i ? 0 : 1);
 }
-END_TEST
 
-START_TEST(a_reply_needs_an_id_that_a_subscriber_may_have)
+TEST(a_reply_needs_an_id_that_a_subscriber_may_have)
 {
     run_arrives(0, HS_ACT_ASK, 0);
     ck_assert(!hs_asks_reply(asks, now, (const uint8_t *)"0123456789abcdeg", NULL, 0));
@@ -45,9 +44,8 @@ START_TEST(a_reply_needs_an_id_that_a_subscriber_may_have)
     handed(2 << 20);
     ck_assert(reply_from(1 << 20, 1, 4));
 }
-END_TEST
 
-START_TEST(own_asks_leave_room_for_relayed_asks)
+TEST(own_asks_leave_room_for_relayed_asks)
 {
     while (hs_asks_have_room(asks)) {
         start(true);
@@ -60,9 +58,8 @@ START_TEST(own_asks_leave_room_for_relayed_asks)
         run_arrives(0, HS_ACT_ASK, i);
     ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 0);
 }
-END_TEST
 
-START_TEST(one_report_follows_the_last_child_and_the_last_reply)
+TEST(one_report_follows_the_last_child_and_the_last_reply)
 {
     played.children = 1 << 1;
     run_arrives(0, HS_ACT_ASK, 0);
@@ -75,9 +72,8 @@ START_TEST(one_report_follows_the_last_child_and_the_last_reply)
     ck_assert(sent[0].items_n == 4 && sent[0].whole_n == 1);
     ck_assert(!reply(4));
 }
-END_TEST
 
-START_TEST(a_silent_child_holds_items_only_briefly)
+TEST(a_silent_child_holds_items_only_briefly)
 {
     played.children = 1 << 1;
     run_arrives(0, HS_ACT_ASK, 0);
@@ -87,16 +83,14 @@ START_TEST(a_silent_child_holds_items_only_briefly)
     pass_ms(1);
     ck_assert(sent[0].items_n == 1 && !sent[0].last.is_last);
 }
-END_TEST
 
-START_TEST(the_sender_of_a_copy_need_not_wait)
+TEST(the_sender_of_a_copy_need_not_wait)
 {
     run_arrives(2, HS_ACT_ASK_COPY, 0);
     ck_assert(sent[2].frames_n == 1 && sent[2].last.is_last && sent[2].items_n == 0);
 }
-END_TEST
 
-START_TEST(a_reminder_is_passed_on_once_and_gives_a_new_way_up)
+TEST(a_reminder_is_passed_on_once_and_gives_a_new_way_up, .loops = 2)
 {
     run_arrives(0, HS_ACT_ASK, 0);
     handed(0);
@@ -108,9 +102,8 @@ START_TEST(a_reminder_is_passed_on_once_and_gives_a_new_way_up)
     ck_assert(sent[2].frames_n == 1 && sent[2].last.is_last && sent[2].last.round == 1);
     ck_assert_int_eq(sent[2].items_n, 1 + 2 * _i); /* a notice precedes the confirmation */
 }
-END_TEST
 
-START_TEST(a_member_admits_a_skipped_message)
+TEST(a_member_admits_a_skipped_message, .loops = 2)
 {
     played.has_passed = _i;
     reminds(2, 1, true);
@@ -118,9 +111,8 @@ START_TEST(a_member_admits_a_skipped_message)
     ck_assert_int_eq(sent[2].items_n, _i);
     ck_assert_uint_eq(sent[2].last_item.value, _i ? HS_ASK_SKIPPED : 0);
 }
-END_TEST
 
-START_TEST(finished_asks_do_not_evict_an_open_question)
+TEST(finished_asks_do_not_evict_an_open_question)
 {
     run_arrives(0, HS_ACT_ASK, 0);
     handed(1);
@@ -131,9 +123,8 @@ START_TEST(finished_asks_do_not_evict_an_open_question)
     ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 0);
     ck_assert(reply(4));
 }
-END_TEST
 
-START_TEST(a_table_full_of_open_asks_drops_the_oldest_and_then_admits_no_skip)
+TEST(a_table_full_of_open_asks_drops_the_oldest_and_then_admits_no_skip)
 {
     played.has_passed = true;
     for (uint64_t i = 0; i <= HS_ASKS_KEPT_MAX; i++) {
@@ -145,9 +136,8 @@ START_TEST(a_table_full_of_open_asks_drops_the_oldest_and_then_admits_no_skip)
     reminds(2, 1, true);
     ck_assert(sent[2].frames_n == 1 && sent[2].items_n == 0);
 }
-END_TEST
 
-START_TEST(kept_replies_stay_within_the_memory_limit)
+TEST(kept_replies_stay_within_the_memory_limit)
 {
     for (uint64_t i = 0; i < 2 * HS_ASKS_BYTES_MAX / HS_ASK_VALUE_MAX; i++) {
         run_arrives(0, HS_ACT_ASK, i);
@@ -157,9 +147,8 @@ START_TEST(kept_replies_stay_within_the_memory_limit)
     }
     ck_assert_uint_eq(sent[0].cut_n, 0);
 }
-END_TEST
 
-START_TEST(a_relay_forwards_no_more_than_a_result_holds)
+TEST(a_relay_forwards_no_more_than_a_result_holds)
 {
     enum { WHOLE = HS_ASK_RESULT_BYTES_MAX / HS_ASK_VALUE_MAX };
 
@@ -170,9 +159,8 @@ START_TEST(a_relay_forwards_no_more_than_a_result_holds)
     pass_ms(100);
     ck_assert(sent[0].whole_n == WHOLE && sent[0].cut_n == 3 && sent[0].items_n == WHOLE + 3);
 }
-END_TEST
 
-START_TEST(nothing_remains_after_the_timeout)
+TEST(nothing_remains_after_the_timeout)
 {
     run_arrives(0, HS_ACT_ASK, 0);
     handed(2);
@@ -182,27 +170,5 @@ START_TEST(nothing_remains_after_the_timeout)
     ck_assert(asks->kept[false].n == 0 && asks->relay_budget.bytes == 0 && !reply(4));
     ck_assert_int_eq(hs_asks_due_ms(asks), INT64_MAX);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("asks relay");
-    TCase *t = tcase_create("relay");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_set_timeout(t, 60);
-    tcase_add_test(t, a_reply_needs_an_id_that_a_subscriber_may_have);
-    tcase_add_test(t, one_report_follows_the_last_child_and_the_last_reply);
-    tcase_add_test(t, a_silent_child_holds_items_only_briefly);
-    tcase_add_test(t, the_sender_of_a_copy_need_not_wait);
-    tcase_add_loop_test(t, a_reminder_is_passed_on_once_and_gives_a_new_way_up, 0, 2);
-    tcase_add_loop_test(t, a_member_admits_a_skipped_message, 0, 2);
-    tcase_add_test(t, finished_asks_do_not_evict_an_open_question);
-    tcase_add_test(t, a_table_full_of_open_asks_drops_the_oldest_and_then_admits_no_skip);
-    tcase_add_test(t, kept_replies_stay_within_the_memory_limit);
-    tcase_add_test(t, a_relay_forwards_no_more_than_a_result_holds);
-    tcase_add_test(t, nothing_remains_after_the_timeout);
-    tcase_add_loop_test(t, a_second_reply_takes_no_place, 0, 2);
-    tcase_add_test(t, own_asks_leave_room_for_relayed_asks);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60);

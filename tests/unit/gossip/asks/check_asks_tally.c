@@ -2,7 +2,7 @@
 /* test: group=compute jobs=quick,asan */
 #include "played_asks.h"
 
-START_TEST(repeated_items_count_once)
+TEST(repeated_items_count_once)
 {
     start(true);
     handed(0);
@@ -22,9 +22,8 @@ START_TEST(repeated_items_count_once)
     ck_assert_uint_eq(hs_get32(result->answers[1].bytes), 3);
     ck_assert(!result->is_truncated);
 }
-END_TEST
 
-START_TEST(a_change_of_a_member_ends_the_wait)
+TEST(a_change_of_a_member_ends_the_wait, .loops = 4)
 {
     const struct {
         struct hs_ask_member change;
@@ -46,9 +45,8 @@ START_TEST(a_change_of_a_member_ends_the_wait)
     ck_assert_str_eq(result->missing[0].name, "second");
     ck_assert_str_eq(hs_ask_reason_name(result->missing[0].reason), cases[_i].reason);
 }
-END_TEST
 
-START_TEST(another_process_and_a_lost_delivery_confirm_nothing)
+TEST(another_process_and_a_lost_delivery_confirm_nothing)
 {
     struct hs_ask_item successor = confirmation(1, 5);
 
@@ -61,9 +59,8 @@ START_TEST(another_process_and_a_lost_delivery_confirm_nothing)
     ck_assert_int_eq(result->missing[0].reason, HS_MISSING_SKIPPED);
     ck_assert_int_eq(result->missing[1].reason, HS_MISSING_RESTARTED);
 }
-END_TEST
 
-START_TEST(the_missing_members_are_reminded_until_the_timeout)
+TEST(the_missing_members_are_reminded_until_the_timeout)
 {
     start(false);
     handed(0);
@@ -81,9 +78,8 @@ START_TEST(the_missing_members_are_reminded_until_the_timeout)
     ck_assert_int_eq(hs_asks_due_ms(asks), INT64_MAX);
     ck_assert_uint_eq(hs_asks_counts(asks)->incomplete, 1);
 }
-END_TEST
 
-START_TEST(progress_postpones_the_first_reminder_for_a_quarter_of_the_timeout)
+TEST(progress_postpones_the_first_reminder_for_a_quarter_of_the_timeout)
 {
     start(true);
     handed(0);
@@ -97,9 +93,8 @@ START_TEST(progress_postpones_the_first_reminder_for_a_quarter_of_the_timeout)
     pass_ms(1);
     ck_assert_uint_eq(sent[3].frames_n, 1);
 }
-END_TEST
 
-START_TEST(an_ask_follows_the_renaming_of_its_stream)
+TEST(an_ask_follows_the_renaming_of_its_stream)
 {
     start(false);
     played.incarnation++;
@@ -110,9 +105,8 @@ START_TEST(an_ask_follows_the_renaming_of_its_stream)
     confirms(2, 0);
     ck_assert_uint_eq(result->confirmed_n, 3);
 }
-END_TEST
 
-START_TEST(a_result_is_truncated_only_beyond_a_limit)
+TEST(a_result_is_truncated_only_beyond_a_limit, .loops = 6)
 {
     const struct {
         uint32_t replies_n, len, values_n; /* at the limit */
@@ -133,9 +127,8 @@ START_TEST(a_result_is_truncated_only_beyond_a_limit)
     ck_assert_uint_eq(result->is_truncated, excess);
     ck_assert_uint_eq(hs_asks_counts(asks)->truncated, excess);
 }
-END_TEST
 
-START_TEST(a_cut_copy_counts_for_a_value_that_arrives_whole)
+TEST(a_cut_copy_counts_for_a_value_that_arrives_whole)
 {
     start(true);
     handed(0);
@@ -145,9 +138,8 @@ START_TEST(a_cut_copy_counts_for_a_value_that_arrives_whole)
     replies(2, 0, value_of(8, 4));
     ck_assert(result->answers_n == 1 && result->answers[0].count == 2 && !result->is_truncated);
 }
-END_TEST
 
-START_TEST(open_asks_have_a_limit_and_end_at_a_stop)
+TEST(open_asks_have_a_limit_and_end_at_a_stop)
 {
     for (uint32_t i = 0; i < HS_ASKS_OPEN_MAX; i++)
         start(false);
@@ -156,9 +148,8 @@ START_TEST(open_asks_have_a_limit_and_end_at_a_stop)
     ck_assert_uint_eq(hs_asks_counts(asks)->incomplete, HS_ASKS_OPEN_MAX);
     ck_assert(hs_asks_have_room(asks));
 }
-END_TEST
 
-START_TEST(churn_neither_shrinks_the_table_nor_causes_scans)
+TEST(churn_neither_shrinks_the_table_nor_causes_scans)
 {
     played.members_n = 5000;
     for (uint32_t i = 0; i < HS_ASKS_OPEN_MAX; i++) {
@@ -169,9 +160,8 @@ START_TEST(churn_neither_shrinks_the_table_nor_causes_scans)
     ck_assert_uint_le(played.visits_n, played.members_n + 2 * HS_ASKS_OPEN_MAX);
     ck_assert_uint_eq(asks->audience->refs, HS_ASKS_OPEN_MAX + 1);
 }
-END_TEST
 
-START_TEST(an_ask_keeps_the_audience_of_its_start)
+TEST(an_ask_keeps_the_audience_of_its_start)
 {
     start(false);
     struct hs_ask_id first = id;
@@ -188,9 +178,8 @@ START_TEST(an_ask_keeps_the_audience_of_its_start)
         confirms(member, member);
     ck_assert(result->members_n == 3 && result->confirmed_n == 3 && result->subscribers_n == 3);
 }
-END_TEST
 
-START_TEST(a_result_names_the_members_that_owe_replies)
+TEST(a_result_names_the_members_that_owe_replies)
 {
     start(true);
     handed(0);
@@ -201,7 +190,6 @@ START_TEST(a_result_names_the_members_that_owe_replies)
     ck_assert_str_eq(result->unanswered[0].name, "second");
     ck_assert_uint_eq(result->unanswered[0].owed_n, 2);
 }
-END_TEST
 
 enum silence { OWN_SUBSCRIBER, OTHER_SUBSCRIBER, OTHER_MEMBER };
 
@@ -216,7 +204,7 @@ static void start_100_asks(enum silence silence)
     }
 }
 
-START_TEST(open_asks_share_their_reminders)
+TEST(open_asks_share_their_reminders, .loops = 3)
 {
     const uint64_t reminders[] = {[OWN_SUBSCRIBER] = 0, [OTHER_SUBSCRIBER] = 2, [OTHER_MEMBER] = 5};
 
@@ -225,9 +213,8 @@ START_TEST(open_asks_share_their_reminders)
         pass_ms(hs_asks_due_ms(asks) - now.ms);
     ck_assert_uint_eq(hs_asks_counts(asks)->reminders, reminders[_i]);
 }
-END_TEST
 
-START_TEST(only_a_lost_item_gives_each_ask_a_reminder)
+TEST(only_a_lost_item_gives_each_ask_a_reminder, .loops = 3)
 {
     const struct {
         uint32_t noticed_n, reminders_n;
@@ -247,9 +234,8 @@ START_TEST(only_a_lost_item_gives_each_ask_a_reminder)
     item_arrives(1, h, (struct hs_ask_item){played_key(1), PLAYED_PROCESS, 0, 0}, &value);
     ck_assert_uint_eq(hs_asks_counts(asks)->reminders, c[_i].reminders_n);
 }
-END_TEST
 
-START_TEST(held_results_count_as_replies)
+TEST(held_results_count_as_replies)
 {
     static size_t held_bytes = HS_ASKS_ROOMY_BYTES;
 
@@ -259,29 +245,5 @@ START_TEST(held_results_count_as_replies)
     held_bytes++;
     ck_assert(!hs_asks_have_room(asks));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("asks tally");
-    TCase *t = tcase_create("tally");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_set_timeout(t, 60);
-    tcase_add_test(t, repeated_items_count_once);
-    tcase_add_loop_test(t, a_change_of_a_member_ends_the_wait, 0, 4);
-    tcase_add_test(t, another_process_and_a_lost_delivery_confirm_nothing);
-    tcase_add_test(t, the_missing_members_are_reminded_until_the_timeout);
-    tcase_add_test(t, progress_postpones_the_first_reminder_for_a_quarter_of_the_timeout);
-    tcase_add_test(t, an_ask_follows_the_renaming_of_its_stream);
-    tcase_add_loop_test(t, a_result_is_truncated_only_beyond_a_limit, 0, 6);
-    tcase_add_test(t, a_cut_copy_counts_for_a_value_that_arrives_whole);
-    tcase_add_test(t, open_asks_have_a_limit_and_end_at_a_stop);
-    tcase_add_test(t, churn_neither_shrinks_the_table_nor_causes_scans);
-    tcase_add_test(t, an_ask_keeps_the_audience_of_its_start);
-    tcase_add_test(t, a_result_names_the_members_that_owe_replies);
-    tcase_add_loop_test(t, open_asks_share_their_reminders, 0, 3);
-    tcase_add_loop_test(t, only_a_lost_item_gives_each_ask_a_reminder, 0, 3);
-    tcase_add_test(t, held_results_count_as_replies);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60);

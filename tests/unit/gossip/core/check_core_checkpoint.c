@@ -50,7 +50,7 @@ static void joins_with_table(uint32_t i)
     mesh_frame(peers[i].in, HS_MESH_NEIGHBOUR | HS_MESH_TABLE_END);
 }
 
-START_TEST(states_and_bans_return_without_being_counted_again)
+TEST(states_and_bans_return_without_being_counted_again)
 {
     start_calm(PEERS);
     leaves(2);
@@ -67,18 +67,16 @@ START_TEST(states_and_bans_return_without_being_counted_again)
     ck_assert_int_ge(script.waited_ms, REAP_MS - 6000);
     ck_assert_int_le(script.waited_ms, REAP_MS - 6000 + BEAT_MS); /* a sweep waits for a tick */
 }
-END_TEST
 
-START_TEST(a_checkpoint_expires_with_its_grace)
+TEST(a_checkpoint_expires_with_its_grace, .loops = 2)
 {
     start_calm(PEERS);
     stop_for(GRACE_MS + _i, GRACE_MS);
     ck_assert_int_eq(resume(), _i == 0);
     ck_assert_int_eq(is_listed(1), _i == 0);
 }
-END_TEST
 
-START_TEST(another_fleet_another_id_and_a_cut_entry_restore_nothing)
+TEST(another_fleet_another_id_and_a_cut_entry_restore_nothing, .loops = 3)
 {
     enum { FIRST_ID_OFF = 6 };
 
@@ -91,18 +89,16 @@ START_TEST(another_fleet_another_id_and_a_cut_entry_restore_nothing)
     ck_assert(!resume());
     ck_assert(!is_listed(1));
 }
-END_TEST
 
-START_TEST(an_entry_of_a_later_version_is_skipped)
+TEST(an_entry_of_a_later_version_is_skipped)
 {
     start_calm(PEERS);
     stop_for(0, GRACE_MS);
     hs_wire_checkpoint_put(&written, &(struct hs_checkpoint_entry){.type = 200, .id = peers[1].id});
     ck_assert(resume());
 }
-END_TEST
 
-START_TEST(a_checkpoint_needs_a_restart_and_room_for_every_member)
+TEST(a_checkpoint_needs_a_restart_and_room_for_every_member)
 {
     start_calm(PEERS);
     ck_assert(!write_checkpoint(sizeof(bytes)));
@@ -112,9 +108,8 @@ START_TEST(a_checkpoint_needs_a_restart_and_room_for_every_member)
     ck_assert(!write_checkpoint(written.n - 1));
     ck_assert_uint_eq(written.omitted_n, 1);
 }
-END_TEST
 
-START_TEST(the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout)
+TEST(the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout, .loops = 2)
 {
     start_calm(PEERS);
     stop_for(_i == 0 ? 400 : 9000, GRACE_MS);
@@ -125,9 +120,8 @@ START_TEST(the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout)
     joins_with_table(1);
     ck_assert(!view()->is_rejoining);
 }
-END_TEST
 
-START_TEST(members_that_restart_together_do_not_prove_their_settings)
+TEST(members_that_restart_together_do_not_prove_their_settings, .loops = 2)
 {
     start_calm(PEERS);
     for (int restarts_n = 0; restarts_n < 2; restarts_n++) {
@@ -149,9 +143,8 @@ START_TEST(members_that_restart_together_do_not_prove_their_settings)
     }
     ck_assert(!view()->is_rejoining);
 }
-END_TEST
 
-START_TEST(a_list_that_lacks_members_is_not_served)
+TEST(a_list_that_lacks_members_is_not_served, .loops = 2)
 {
     start_calm(PEERS);
     stop_for(_i == 0 ? REAP_MS : 0, REAP_MS); /* the fleet may have reaped members */
@@ -162,9 +155,8 @@ START_TEST(a_list_that_lacks_members_is_not_served)
     run(2 * (int64_t)TIMEOUT_MS);
     ck_assert(!is_listed(PEERS) && !view()->has_list);
 }
-END_TEST
 
-START_TEST(a_grace_that_ran_out_during_the_downtime_waits_for_a_table)
+TEST(a_grace_that_ran_out_during_the_downtime_waits_for_a_table)
 {
     start_calm(PEERS);
     peers[2].life.grace_ms = 1000;
@@ -174,9 +166,8 @@ START_TEST(a_grace_that_ran_out_during_the_downtime_waits_for_a_table)
     ck_assert(resume());
     ASSERT_AFTER(TIMEOUT_MS, state_of(2) == HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(a_seed_that_was_lost_before_the_restart_still_counts)
+TEST(a_seed_that_was_lost_before_the_restart_still_counts)
 {
     start_calm(PEERS);
     stop_for(0, GRACE_MS);
@@ -190,9 +181,8 @@ START_TEST(a_seed_that_was_lost_before_the_restart_still_counts)
     ck_assert(hs_core_restore(s.core, (struct hs_checkpoint_reader){bytes, written.n}, &s.acts));
     ck_assert(!fleet_has_departed(s.core, &seed));
 }
-END_TEST
 
-START_TEST(a_hold_keeps_its_end)
+TEST(a_hold_keeps_its_end)
 {
     start_calm(PEERS);
     s.core->fleet.health.steady_at = s.now.mono.ms + 8000;
@@ -201,18 +191,16 @@ START_TEST(a_hold_keeps_its_end)
     ck_assert(resume());
     ASSERT_AFTER(6000, !view()->nodes[0].is_unstable);
 }
-END_TEST
 
-START_TEST(without_a_checkpoint_a_leave_waits_for_a_first_member)
+TEST(without_a_checkpoint_a_leave_waits_for_a_first_member)
 {
     silence(1, PEERS);
     start_from(nodes_conf(PEERS));
     command((struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
     ASSERT_AFTER(2000, script.notes[HS_NOTE_LEFT] == 1);
 }
-END_TEST
 
-START_TEST(a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member)
+TEST(a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member)
 {
     enum { SEED = 9 };
     uint32_t failed_n = 0;
@@ -233,9 +221,8 @@ START_TEST(a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member)
     }
     ck_assert_int_eq(view()->exclusion, HS_EXCLUDED_REJECTED);
 }
-END_TEST
 
-START_TEST(a_node_that_drains_before_its_first_link_keeps_its_contacts)
+TEST(a_node_that_drains_before_its_first_link_keeps_its_contacts)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
 
@@ -250,28 +237,5 @@ START_TEST(a_node_that_drains_before_its_first_link_keeps_its_contacts)
     ck_assert_int_eq(view()->life, HS_LIFE_DRAINING);
     ck_assert(core_is_contact(s.core, id_of(1)));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_checkpoint");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, states_and_bans_return_without_being_counted_again);
-    tcase_add_loop_test(t, a_checkpoint_expires_with_its_grace, 0, 2);
-    tcase_add_loop_test(t, another_fleet_another_id_and_a_cut_entry_restore_nothing, 0, 3);
-    tcase_add_test(t, an_entry_of_a_later_version_is_skipped);
-    tcase_add_test(t, a_checkpoint_needs_a_restart_and_room_for_every_member);
-    tcase_add_loop_test(t, the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout, 0, 2);
-    tcase_add_loop_test(t, a_list_that_lacks_members_is_not_served, 0, 2);
-    tcase_add_test(t, a_grace_that_ran_out_during_the_downtime_waits_for_a_table);
-    tcase_add_loop_test(t, members_that_restart_together_do_not_prove_their_settings, 0, 2);
-    tcase_add_test(t, a_seed_that_was_lost_before_the_restart_still_counts);
-    tcase_add_test(t, a_hold_keeps_its_end);
-    tcase_add_test(t, without_a_checkpoint_a_leave_waits_for_a_first_member);
-    tcase_add_test(t, a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member);
-    tcase_add_test(t, a_node_that_drains_before_its_first_link_keeps_its_contacts);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

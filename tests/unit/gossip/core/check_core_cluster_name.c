@@ -26,7 +26,7 @@ static const struct {
     {0, NAME, false, true, true},
 };
 
-START_TEST(the_names_must_match_unless_the_named_side_admits_unnamed_nodes)
+TEST(the_names_must_match_unless_the_named_side_admits_unnamed_nodes, .loops = ROWS(names))
 {
     prepare_cluster(names[_i].ours, HS_MESH_NONE);
     s.conf.admits_unnamed = names[_i].we_admit_unnamed;
@@ -36,7 +36,6 @@ START_TEST(the_names_must_match_unless_the_named_side_admits_unnamed_nodes)
     ck_assert_int_eq(is_met(1), names[_i].is_admitted);
     ck_assert_uint_eq(COUNTER(other_cluster), !names[_i].is_admitted);
 }
-END_TEST
 
 static const struct {
     uint32_t name;
@@ -49,7 +48,8 @@ static const struct {
     {0, HS_MSG_PING, false, false}, /* Redis would take a PONG as acceptance */
 };
 
-START_TEST(a_refusal_names_the_cluster_to_named_peers_and_to_probes_and_reveals_no_member)
+TEST(a_refusal_names_the_cluster_to_named_peers_and_to_probes_and_reveals_no_member,
+     .loops = ROWS(refusals))
 {
     start_cluster(NAME, 4);
     peers[5].life.cluster_name = refusals[_i].name;
@@ -63,9 +63,8 @@ START_TEST(a_refusal_names_the_cluster_to_named_peers_and_to_probes_and_reveals_
         ck_assert_uint_eq(pong.gossip_n, 0);
     }
 }
-END_TEST
 
-START_TEST(a_refused_link_cannot_introduce_a_member)
+TEST(a_refused_link_cannot_introduce_a_member)
 {
     start_with(0);
     peers[1].life.cluster_name = OTHER_NAME;
@@ -76,9 +75,8 @@ START_TEST(a_refused_link_cannot_introduce_a_member)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
     ck_assert(!is_listed(1));
 }
-END_TEST
 
-START_TEST(a_seed_of_another_cluster_counts_as_failed)
+TEST(a_seed_of_another_cluster_counts_as_failed)
 {
     peers[1].life.cluster_name = OTHER_NAME;
     start_with(0);
@@ -87,9 +85,8 @@ START_TEST(a_seed_of_another_cluster_counts_as_failed)
     ck_assert(!is_up(peers[1].out));
     ck_assert_uint_eq(peers[1].got_items[HS_ITEM_MEMBER], 0);
 }
-END_TEST
 
-START_TEST(a_handshake_with_another_cluster_ends_at_the_reply)
+TEST(a_handshake_with_another_cluster_ends_at_the_reply)
 {
     start_cluster(NAME, 0);
     peers[1].life.cluster_name = OTHER_NAME;
@@ -98,9 +95,8 @@ START_TEST(a_handshake_with_another_cluster_ends_at_the_reply)
     ck_assert_uint_eq(peers[1].got[HS_MSG_MEET], 1);
     ck_assert_uint_eq(view()->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(a_member_that_answers_with_another_name_loses_its_address)
+TEST(a_member_that_answers_with_another_name_loses_its_address)
 {
     start_cluster(NAME, 1);
     peers[1].life.cluster_name = OTHER_NAME;
@@ -108,9 +104,8 @@ START_TEST(a_member_that_answers_with_another_name_loses_its_address)
     ck_assert_uint_ne(shown(1)->flags & HS_NODE_NOADDR, 0);
     ck_assert_uint_eq(script.notes[HS_NOTE_ID_MISMATCH], 1);
 }
-END_TEST
 
-START_TEST(a_banned_node_learns_of_its_removal_and_cannot_return)
+TEST(a_banned_node_learns_of_its_removal_and_cannot_return)
 {
     start_with(2);
     forget(2);
@@ -124,9 +119,8 @@ START_TEST(a_banned_node_learns_of_its_removal_and_cannot_return)
     ck_assert(!is_listed(2));
     ck_assert_uint_eq(view()->foreign_n, 1);
 }
-END_TEST
 
-START_TEST(only_a_meet_from_an_operator_brings_back_a_node_that_was_reset)
+TEST(only_a_meet_from_an_operator_brings_back_a_node_that_was_reset, .loops = 2)
 {
     bool is_automatic = _i == 1;
 
@@ -136,20 +130,18 @@ START_TEST(only_a_meet_from_an_operator_brings_back_a_node_that_was_reset)
     ck_assert_int_eq(is_met(1), !is_automatic);
     ck_assert_int_eq(view()->life == HS_LIFE_LEFT, is_automatic);
 }
-END_TEST
 
-START_TEST(an_empty_seed_accepts_only_the_first_cluster_with_slots_that_invites_it)
+TEST(an_empty_seed_accepts_only_the_first_cluster_with_slots_that_invites_it)
 {
     start_cluster(NAME, 0);
     peers[1].abilities = peers[2].abilities = HS_NAMED_AUTOMATIC;
     ck_assert(is_met(1));
     ck_assert(!is_met(2));
 }
-END_TEST
 
 /* ---- records of another cluster, which an unnamed member may relay ---- */
 
-START_TEST(a_relayed_record_of_another_cluster_adds_no_member)
+TEST(a_relayed_record_of_another_cluster_adds_no_member)
 {
     s.conf.admits_unnamed = true;
     peers[2].life.cluster_name = OTHER_NAME;
@@ -163,7 +155,6 @@ START_TEST(a_relayed_record_of_another_cluster_adds_no_member)
     ck_assert(is_listed(4));
     ck_assert_uint_eq(COUNTER(other_cluster), 1);
 }
-END_TEST
 
 static const struct {
     uint32_t member;
@@ -176,7 +167,7 @@ static const struct {
     {1, 2, false, false}, /* the sender's link is still being read */
 };
 
-START_TEST(a_newer_record_with_another_name_removes_the_member)
+TEST(a_newer_record_with_another_name_removes_the_member, .loops = ROWS(moves))
 {
     uint32_t i = moves[_i].member;
 
@@ -189,9 +180,8 @@ START_TEST(a_newer_record_with_another_name_removes_the_member)
     ck_assert_int_eq(is_listed(i), !moves[_i].is_removed);
     ck_assert_uint_eq(COUNTER(other_cluster), 1);
 }
-END_TEST
 
-START_TEST(a_replica_keeps_its_master_when_the_master_takes_another_name)
+TEST(a_replica_keeps_its_master_when_the_master_takes_another_name)
 {
     prepare_cluster(NAME, HS_MESH_SPARSE);
     s.conf.admits_unnamed = true;
@@ -204,30 +194,5 @@ START_TEST(a_replica_keeps_its_master_when_the_master_takes_another_name)
     ck_assert_uint_eq(COUNTER(other_cluster), 1);
     ck_assert(is_listed(2));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_cluster_name");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, the_names_must_match_unless_the_named_side_admits_unnamed_nodes, 0,
-                        sizeof(names) / sizeof(names[0]));
-    tcase_add_loop_test(
-        t, a_refusal_names_the_cluster_to_named_peers_and_to_probes_and_reveals_no_member, 0,
-        sizeof(refusals) / sizeof(refusals[0]));
-    tcase_add_test(t, a_refused_link_cannot_introduce_a_member);
-    tcase_add_test(t, a_seed_of_another_cluster_counts_as_failed);
-    tcase_add_test(t, a_handshake_with_another_cluster_ends_at_the_reply);
-    tcase_add_test(t, a_member_that_answers_with_another_name_loses_its_address);
-    tcase_add_test(t, a_banned_node_learns_of_its_removal_and_cannot_return);
-    tcase_add_loop_test(t, only_a_meet_from_an_operator_brings_back_a_node_that_was_reset, 0, 2);
-    tcase_add_test(t, an_empty_seed_accepts_only_the_first_cluster_with_slots_that_invites_it);
-    tcase_add_test(t, a_relayed_record_of_another_cluster_adds_no_member);
-    tcase_add_loop_test(t, a_newer_record_with_another_name_removes_the_member, 0,
-                        sizeof(moves) / sizeof(moves[0]));
-    tcase_add_test(t, a_replica_keeps_its_master_when_the_master_takes_another_name);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

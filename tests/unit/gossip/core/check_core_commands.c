@@ -43,7 +43,7 @@ static enum hs_cmd_err meet(const char *ip, uint16_t port, uint16_t cport)
     return solo_command(&s, cmd);
 }
 
-START_TEST(meet_needs_an_address_and_room)
+TEST(meet_needs_an_address_and_room)
 {
     ck_assert_int_eq(meet("127.0.0.1", 0, 17000), HS_CMD_ERR_BAD_ADDRESS);
     ck_assert_int_eq(meet("127.0.0.1", 7000, 0), HS_CMD_ERR_BAD_ADDRESS);
@@ -55,18 +55,16 @@ START_TEST(meet_needs_an_address_and_room)
     ck_assert_uint_eq(s.core->handshakes_n, 2);
     ck_assert_int_eq(meet("::1", 7000, 17051), HS_CMD_ERR_TABLE_FULL);
 }
-END_TEST
 
 /* Whoever is there now may be somebody else. */
-START_TEST(the_address_of_a_member_can_be_met_while_another_handshake_is_under_way)
+TEST(the_address_of_a_member_can_be_met_while_another_handshake_is_under_way)
 {
     ck_assert_int_eq(meet("127.0.0.1", 7000, 17050), HS_CMD_OK);
     ck_assert_int_eq(meet("127.0.0.1", 7000, 17001), HS_CMD_OK);
     ck_assert_uint_eq(s.core->handshakes_n, 2);
 }
-END_TEST
 
-START_TEST(strangers_may_fill_half_of_the_table_and_an_operator_all_of_it)
+TEST(strangers_may_fill_half_of_the_table_and_an_operator_all_of_it)
 {
     for (uint32_t i = 1; i < 4; i++)
         ck_assert_int_eq(with_id(HS_CMD_FORGET, i), HS_CMD_OK);
@@ -81,9 +79,8 @@ START_TEST(strangers_may_fill_half_of_the_table_and_an_operator_all_of_it)
     ck_assert_uint_eq(s.core->handshakes_n, 5);
     ck_assert_int_eq(meet("127.0.0.1", 7000, 17060), HS_CMD_ERR_TABLE_FULL);
 }
-END_TEST
 
-START_TEST(forget_refuses_ourselves_our_master_and_the_unknown)
+TEST(forget_refuses_ourselves_our_master_and_the_unknown)
 {
     ck_assert_int_eq(with_id(HS_CMD_FORGET, 0), HS_CMD_ERR_FORGET_MYSELF);
     ck_assert_int_eq(with_id(HS_CMD_FORGET, 9), HS_CMD_ERR_UNKNOWN_NODE);
@@ -95,9 +92,8 @@ START_TEST(forget_refuses_ourselves_our_master_and_the_unknown)
     solo_tick(&s, 60001);
     ck_assert_int_eq(with_id(HS_CMD_FORGET, 2), HS_CMD_ERR_UNKNOWN_NODE);
 }
-END_TEST
 
-START_TEST(a_forgotten_node_leaves_nothing_that_names_it)
+TEST(a_forgotten_node_leaves_nothing_that_names_it)
 {
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_MIGRATING, 0, 1), HS_CMD_OK);
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_IMPORTING, 1, 1), HS_CMD_OK);
@@ -109,9 +105,8 @@ START_TEST(a_forgotten_node_leaves_nothing_that_names_it)
     ck_assert_uint_eq(s.core->slots.owner[1], NIL16);
     ck_assert_uint_eq(cold_of(s.core, 3)->master, NIL16);
 }
-END_TEST
 
-START_TEST(replicate_refuses_what_is_no_master_and_a_master_with_slots)
+TEST(replicate_refuses_what_is_no_master_and_a_master_with_slots)
 {
     ck_assert_int_eq(with_id(HS_CMD_REPLICATE, 9), HS_CMD_ERR_UNKNOWN_NODE);
     ck_assert_int_eq(with_id(HS_CMD_REPLICATE, 0), HS_CMD_ERR_REPLICATE_MYSELF);
@@ -123,9 +118,8 @@ START_TEST(replicate_refuses_what_is_no_master_and_a_master_with_slots)
     ck_assert_int_eq(with_id(HS_CMD_REPLICATE, 1), HS_CMD_OK); /* as it is */
     ck_assert_uint_eq(s.core->saves.seq, saves);
 }
-END_TEST
 
-START_TEST(a_replica_sets_no_slots_and_its_reset_makes_it_a_master)
+TEST(a_replica_sets_no_slots_and_its_reset_makes_it_a_master)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     with_id(HS_CMD_REPLICATE, 1);
@@ -134,9 +128,8 @@ START_TEST(a_replica_sets_no_slots_and_its_reset_makes_it_a_master)
     ck_assert(i_am_master(s.core));
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, NIL16);
 }
-END_TEST
 
-START_TEST(setslot_checks_slot_and_target)
+TEST(setslot_checks_slot_and_target)
 {
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_STABLE, HS_SLOTS, 0), HS_CMD_ERR_BAD_SLOT);
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_MIGRATING, 0, 3), HS_CMD_ERR_TARGET_NOT_MASTER);
@@ -147,31 +140,27 @@ START_TEST(setslot_checks_slot_and_target)
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_STABLE, 1, 0), HS_CMD_OK);
     ck_assert_uint_eq(s.core->slots.migrating_n + s.core->slots.importing_n, 0);
 }
-END_TEST
 
-START_TEST(giving_the_last_slot_away_makes_us_a_replica_of_its_owner)
+TEST(giving_the_last_slot_away_makes_us_a_replica_of_its_owner)
 {
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 0, 1), HS_CMD_OK);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, 1);
 }
-END_TEST
 
-START_TEST(giving_the_last_slot_away_changes_no_role_without_migration)
+TEST(giving_the_last_slot_away_changes_no_role_without_migration)
 {
     s.core->conf.allow_replica_migration = false;
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 0, 1), HS_CMD_OK);
     ck_assert(i_am_master(s.core));
 }
-END_TEST
 
-START_TEST(taking_a_slot_without_importing_it_raises_no_epoch)
+TEST(taking_a_slot_without_importing_it_raises_no_epoch)
 {
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 7, 0), HS_CMD_OK);
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 0);
 }
-END_TEST
 
-START_TEST(adding_an_imported_slot_ends_the_import)
+TEST(adding_an_imported_slot_ends_the_import)
 {
     struct hs_slot_range r = {7, 7};
 
@@ -183,9 +172,8 @@ START_TEST(adding_an_imported_slot_ends_the_import)
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
     ck_assert_uint_eq(s.core->slots.owner[7], SELF);
 }
-END_TEST
 
-START_TEST(reports_are_counted_for_known_nodes)
+TEST(reports_are_counted_for_known_nodes)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_gossip g = {.id = solo_id(2),
@@ -204,9 +192,8 @@ START_TEST(reports_are_counted_for_known_nodes)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
     ck_assert_uint_eq(core_report_count(s.core, 2), 0);
 }
-END_TEST
 
-START_TEST(a_saveconfig_is_answered_when_it_is_on_disk)
+TEST(a_saveconfig_is_answered_when_it_is_on_disk)
 {
     struct hs_cmd cmd = {.type = HS_CMD_SAVECONFIG, .token = 5};
 
@@ -218,10 +205,9 @@ START_TEST(a_saveconfig_is_answered_when_it_is_on_disk)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
     ck_assert_uint_eq(s.acts.v[0].reply.token, 5);
 }
-END_TEST
 
 /* The slot's old owner is told next, and lets go of it. */
-START_TEST(a_slot_that_has_come_is_told_of_when_it_is_on_disk)
+TEST(a_slot_that_has_come_is_told_of_when_it_is_on_disk)
 {
     struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_NODE,
                          .setslot.slot = 1,
@@ -235,9 +221,8 @@ START_TEST(a_slot_that_has_come_is_told_of_when_it_is_on_disk)
     solo_saved(&s);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
 }
-END_TEST
 
-START_TEST(an_announced_address_is_ours_until_it_is_taken_back)
+TEST(an_announced_address_is_ours_until_it_is_taken_back)
 {
     struct hs_core_conf conf = s.core->conf;
     struct hs_hdr h = solo_hdr(1);
@@ -252,9 +237,8 @@ START_TEST(an_announced_address_is_ours_until_it_is_taken_back)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_str_eq((char *)cache_of(s.core, SELF) + HS_G_IP, "127.0.0.1");
 }
-END_TEST
 
-START_TEST(a_shorter_ping_interval_takes_effect_at_once)
+TEST(a_shorter_ping_interval_takes_effect_at_once)
 {
     struct hs_core_conf conf = s.core->conf;
     struct hs_hdr h = solo_hdr(1);
@@ -272,9 +256,8 @@ START_TEST(a_shorter_ping_interval_takes_effect_at_once)
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), 1);
 }
-END_TEST
 
-START_TEST(statistics_begin_again)
+TEST(statistics_begin_again)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -283,9 +266,8 @@ START_TEST(statistics_begin_again)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_RESETSTAT});
     ck_assert_uint_eq(s.core->received[HS_MSG_PING] + s.core->sent[HS_MSG_PONG], 0);
 }
-END_TEST
 
-START_TEST(failover_needs_a_master_that_can_be_reached)
+TEST(failover_needs_a_master_that_can_be_reached)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     with_id(HS_CMD_REPLICATE, 1);
@@ -295,9 +277,8 @@ START_TEST(failover_needs_a_master_that_can_be_reached)
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FAILOVER}),
                      HS_CMD_ERR_MASTER_UNKNOWN);
 }
-END_TEST
 
-START_TEST(a_master_without_slots_is_replaced_by_an_operator_if_there_are_voters)
+TEST(a_master_without_slots_is_replaced_by_an_operator_if_there_are_voters)
 {
     struct hs_cmd force = {.type = HS_CMD_FAILOVER, .failover = HS_FAILOVER_FORCE};
 
@@ -310,9 +291,8 @@ START_TEST(a_master_without_slots_is_replaced_by_an_operator_if_there_are_voters
     core_slots_clear(s.core, 1);
     ck_assert_int_eq(solo_command(&s, force), HS_CMD_ERR_NO_VOTERS);
 }
-END_TEST
 
-START_TEST(a_meet_that_nobody_answers_is_told_with_its_address)
+TEST(a_meet_that_nobody_answers_is_told_with_its_address)
 {
     const struct hs_action *told = NULL;
 
@@ -330,35 +310,5 @@ START_TEST(a_meet_that_nobody_answers_is_told_with_its_address)
     ck_assert_str_eq((const char *)s.acts.bytes + told->note.ip_off, "127.0.0.9");
     ck_assert_uint_eq(told->note.port, 17050);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/cmd");
-    TCase *tc = tcase_create("cmd");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, meet_needs_an_address_and_room);
-    tcase_add_test(tc, a_master_without_slots_is_replaced_by_an_operator_if_there_are_voters);
-    tcase_add_test(tc, a_meet_that_nobody_answers_is_told_with_its_address);
-    tcase_add_test(tc, the_address_of_a_member_can_be_met_while_another_handshake_is_under_way);
-    tcase_add_test(tc, strangers_may_fill_half_of_the_table_and_an_operator_all_of_it);
-    tcase_add_test(tc, forget_refuses_ourselves_our_master_and_the_unknown);
-    tcase_add_test(tc, a_forgotten_node_leaves_nothing_that_names_it);
-    tcase_add_test(tc, replicate_refuses_what_is_no_master_and_a_master_with_slots);
-    tcase_add_test(tc, a_replica_sets_no_slots_and_its_reset_makes_it_a_master);
-    tcase_add_test(tc, setslot_checks_slot_and_target);
-    tcase_add_test(tc, giving_the_last_slot_away_makes_us_a_replica_of_its_owner);
-    tcase_add_test(tc, giving_the_last_slot_away_changes_no_role_without_migration);
-    tcase_add_test(tc, taking_a_slot_without_importing_it_raises_no_epoch);
-    tcase_add_test(tc, adding_an_imported_slot_ends_the_import);
-    tcase_add_test(tc, reports_are_counted_for_known_nodes);
-    tcase_add_test(tc, a_saveconfig_is_answered_when_it_is_on_disk);
-    tcase_add_test(tc, a_slot_that_has_come_is_told_of_when_it_is_on_disk);
-    tcase_add_test(tc, an_announced_address_is_ours_until_it_is_taken_back);
-    tcase_add_test(tc, a_shorter_ping_interval_takes_effect_at_once);
-    tcase_add_test(tc, statistics_begin_again);
-    tcase_add_test(tc, failover_needs_a_master_that_can_be_reached);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -23,7 +23,7 @@ static void order(struct hs_cmd cmd)
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
 }
 
-START_TEST(a_takeover_is_under_an_epoch_of_its_own)
+TEST(a_takeover_is_under_an_epoch_of_its_own)
 {
     struct hs_topo *boot = solo_shards(OTHER);
 
@@ -36,9 +36,8 @@ START_TEST(a_takeover_is_under_an_epoch_of_its_own)
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 8);
     ck_assert_uint_eq(s.core->current_epoch, 8);
 }
-END_TEST
 
-START_TEST(an_epoch_that_is_set_is_durable_before_it_is_told)
+TEST(an_epoch_that_is_set_is_durable_before_it_is_told)
 {
     solo_start(&s, solo_topo(1));
     solo_saved(&s);
@@ -47,9 +46,8 @@ START_TEST(an_epoch_that_is_set_is_durable_before_it_is_told)
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 5);
     ck_assert_uint_gt(s.core->saves.sync_seq, before);
 }
-END_TEST
 
-START_TEST(a_hard_reset_ends_imports_and_begins_with_epoch_0)
+TEST(a_hard_reset_ends_imports_and_begins_with_epoch_0)
 {
     struct hs_cmd reset = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(20)};
     struct hs_topo *boot = solo_shards(OTHER);
@@ -69,9 +67,8 @@ START_TEST(a_hard_reset_ends_imports_and_begins_with_epoch_0)
     ck_assert_uint_eq(s.core->current_epoch, 0);
     ck_assert_uint_eq(s.core->sent_epoch, 0);
 }
-END_TEST
 
-START_TEST(reports_are_kept_unless_the_node_timeout_changes)
+TEST(reports_are_kept_unless_the_node_timeout_changes)
 {
     struct hs_core_conf conf;
 
@@ -86,9 +83,8 @@ START_TEST(reports_are_kept_unless_the_node_timeout_changes)
     order((struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
     ck_assert_uint_eq(s.core->hot[OTHER].row, NIL16);
 }
-END_TEST
 
-START_TEST(a_verdict_that_is_heard_is_saved)
+TEST(a_verdict_that_is_heard_is_saved)
 {
     struct hs_hdr h = solo_hdr(MASTER);
     struct hs_node_id id = solo_id(OTHER);
@@ -105,10 +101,9 @@ START_TEST(a_verdict_that_is_heard_is_saved)
     ck_assert(has_flag(s.core, OTHER, HS_NODE_FAIL));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
 /* Of six voters four: half of them, or a third and one, are not enough. */
-START_TEST(an_election_needs_more_than_half_of_the_voters)
+TEST(an_election_needs_more_than_half_of_the_voters)
 {
     enum { VOTERS = 6 };
     struct hs_topo *boot = solo_topo(VOTERS + 1);
@@ -132,9 +127,8 @@ START_TEST(an_election_needs_more_than_half_of_the_voters)
     }
     ck_assert(has_flag(s.core, SELF, HS_NODE_MASTER));
 }
-END_TEST
 
-START_TEST(a_slot_that_is_lost_is_given_to_nobody_any_more)
+TEST(a_slot_that_is_lost_is_given_to_nobody_any_more)
 {
     struct hs_topo *boot = solo_shards(OTHER);
     struct hs_hdr h = solo_hdr(OTHER);
@@ -152,10 +146,9 @@ START_TEST(a_slot_that_is_lost_is_given_to_nobody_any_more)
     ck_assert_uint_eq(s.core->slots.migrating_n, 0);
     ck_assert_uint_eq(s.core->slots.migrating[0], 0);
 }
-END_TEST
 
 /* A stock server leaves it out too: somebody else may have it already. */
-START_TEST(an_update_leaves_out_what_its_owner_gave_up)
+TEST(an_update_leaves_out_what_its_owner_gave_up)
 {
     struct hs_topo *boot = solo_shards(OTHER);
 
@@ -169,10 +162,9 @@ START_TEST(an_update_leaves_out_what_its_owner_gave_up)
     struct hs_view v = solo_msg(&s, HS_MSG_UPDATE, 0);
     ck_assert_uint_eq(v.frame[HS_OFF_UPDATE_SLOTS], 4);
 }
-END_TEST
 
 /* Our paused PINGs stop with what they were about. */
-START_TEST(a_reset_ends_a_manual_failover)
+TEST(a_reset_ends_a_manual_failover)
 {
     struct hs_topo *boot = solo_topo(2);
     struct hs_hdr h = solo_hdr(1);
@@ -190,9 +182,8 @@ START_TEST(a_reset_ends_a_manual_failover)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert(!(solo_msg(&s, HS_MSG_PONG, 0).frame[HS_OFF_MFLAGS] & HS_MFLAG_PAUSED));
 }
-END_TEST
 
-START_TEST(a_hard_reset_closes_every_connection_there_can_be)
+TEST(a_hard_reset_closes_every_connection_there_can_be)
 {
     struct hs_cmd reset = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(20)};
 
@@ -204,9 +195,8 @@ START_TEST(a_hard_reset_closes_every_connection_there_can_be)
     solo_command(&s, reset);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), s.opts.links_max);
 }
-END_TEST
 
-START_TEST(every_reset_leaves_the_shard)
+TEST(every_reset_leaves_the_shard, .loops = 2)
 {
     struct hs_cmd cmd = {.type = HS_CMD_RESET, .reset.hard = _i == 1, .reset.id = solo_id(20)};
 
@@ -217,25 +207,5 @@ START_TEST(every_reset_leaves_the_shard)
                      cmd.reset.hard);
     ck_assert_mem_eq(s.core->shards[SELF].hex, solo_id(21).hex, HS_ID_LEN);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/cmd_effects");
-    TCase *tc = tcase_create("cmd_effects");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_takeover_is_under_an_epoch_of_its_own);
-    tcase_add_test(tc, an_epoch_that_is_set_is_durable_before_it_is_told);
-    tcase_add_test(tc, a_hard_reset_ends_imports_and_begins_with_epoch_0);
-    tcase_add_test(tc, reports_are_kept_unless_the_node_timeout_changes);
-    tcase_add_test(tc, a_verdict_that_is_heard_is_saved);
-    tcase_add_test(tc, an_election_needs_more_than_half_of_the_voters);
-    tcase_add_test(tc, a_slot_that_is_lost_is_given_to_nobody_any_more);
-    tcase_add_test(tc, an_update_leaves_out_what_its_owner_gave_up);
-    tcase_add_test(tc, a_reset_ends_a_manual_failover);
-    tcase_add_test(tc, a_hard_reset_closes_every_connection_there_can_be);
-    tcase_add_loop_test(tc, every_reset_leaves_the_shard, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -17,7 +17,7 @@ static void teardown(void)
 }
 
 /* What waited is read before the next tick, which was due long ago. */
-START_TEST(a_pause_is_noticed_once)
+TEST(a_pause_is_noticed_once)
 {
     struct hs_hdr h = solo_hdr(2);
 
@@ -34,10 +34,9 @@ START_TEST(a_pause_is_noticed_once)
     solo_tick(&s, 0);
     ck_assert_uint_eq(s.core->counters[COUNT_resumed], 2);
 }
-END_TEST
 
 /* What was suspected before the pause, and said of it in what waited to be read. */
-START_TEST(after_a_pause_no_verdict_follows_from_what_was_thought_before)
+TEST(after_a_pause_no_verdict_follows_from_what_was_thought_before)
 {
     struct hs_topo *boot = solo_topo(4);
     struct hs_gossip g = {
@@ -62,7 +61,6 @@ START_TEST(after_a_pause_no_verdict_follows_from_what_was_thought_before)
     solo_ping(&s, from[1], HS_MSG_PING, &h, &g);
     ck_assert_int_eq(has_flag(s.core, 3, HS_NODE_FAIL), true);
 }
-END_TEST
 
 static void deaf_tick(int64_t later_ms, int64_t deaf_ms)
 {
@@ -76,7 +74,7 @@ static bool suspects(uint16_t ix)
     return has_flag(s.core, ix, HS_NODE_PFAIL);
 }
 
-START_TEST(nobody_is_accused_before_those_who_read_for_us_have_gone_on)
+TEST(nobody_is_accused_before_those_who_read_for_us_have_gone_on)
 {
     int64_t timeout_ms = s.conf.node_timeout_ms, deaf_ms = 0;
 
@@ -96,9 +94,8 @@ START_TEST(nobody_is_accused_before_those_who_read_for_us_have_gone_on)
     ck_assert(suspects(1));
     ck_assert_uint_eq(s.core->counters[COUNT_resumed], 1);
 }
-END_TEST
 
-START_TEST(reading_that_stood_still_with_us_is_no_other_pause)
+TEST(reading_that_stood_still_with_us_is_no_other_pause)
 {
     int64_t timeout_ms = s.conf.node_timeout_ms;
 
@@ -110,9 +107,8 @@ START_TEST(reading_that_stood_still_with_us_is_no_other_pause)
         deaf_tick(100, 2 * timeout_ms + ms);
     ck_assert_uint_eq(s.core->counters[COUNT_resumed], 2);
 }
-END_TEST
 
-START_TEST(names_and_ports_of_the_file_are_in_the_view_also_under_tls)
+TEST(names_and_ports_of_the_file_are_in_the_view_also_under_tls)
 {
     struct hs_topo *boot = solo_topo(3), *t;
     char longest[HS_HOSTNAME_MAX + 40];
@@ -138,9 +134,8 @@ START_TEST(names_and_ports_of_the_file_are_in_the_view_also_under_tls)
     ck_assert((t->nodes[2].flags & HS_NODE_NOADDR) != 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_suspicion_of_another_life_is_forgotten_and_a_verdict_is_not)
+TEST(a_suspicion_of_another_life_is_forgotten_and_a_verdict_is_not)
 {
     struct hs_topo *boot = solo_topo(4);
 
@@ -153,9 +148,8 @@ START_TEST(a_suspicion_of_another_life_is_forgotten_and_a_verdict_is_not)
         solo_tick(&s, TICK_MS);
     ck_assert(has_flag(s.core, 2, HS_NODE_PFAIL)); /* nobody answered us either */
 }
-END_TEST
 
-START_TEST(a_node_loaded_without_a_shard_gets_one_of_its_own)
+TEST(a_node_loaded_without_a_shard_gets_one_of_its_own)
 {
     struct hs_topo *boot = solo_topo(2);
     struct hs_hdr h = solo_hdr(1);
@@ -168,21 +162,5 @@ START_TEST(a_node_loaded_without_a_shard_gets_one_of_its_own)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).ext_n, 2); /* host name, shard */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/core");
-    TCase *tc = tcase_create("core");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_pause_is_noticed_once);
-    tcase_add_test(tc, after_a_pause_no_verdict_follows_from_what_was_thought_before);
-    tcase_add_test(tc, nobody_is_accused_before_those_who_read_for_us_have_gone_on);
-    tcase_add_test(tc, reading_that_stood_still_with_us_is_no_other_pause);
-    tcase_add_test(tc, names_and_ports_of_the_file_are_in_the_view_also_under_tls);
-    tcase_add_test(tc, a_suspicion_of_another_life_is_forgotten_and_a_verdict_is_not);
-    tcase_add_test(tc, a_node_loaded_without_a_shard_gets_one_of_its_own);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

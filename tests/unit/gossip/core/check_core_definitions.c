@@ -49,7 +49,7 @@ static struct hs_item item_sent(void)
     return item;
 }
 
-START_TEST(the_core_shows_a_summary_and_knows_its_members)
+TEST(the_core_shows_a_summary_and_knows_its_members)
 {
     char summary[HS_SERVICES_SIZE];
 
@@ -61,9 +61,8 @@ START_TEST(the_core_shows_a_summary_and_knows_its_members)
     ck_assert(hs_core_has_member(s.core, &peers[MEMBER].id));
     ck_assert(!hs_core_has_member(s.core, &peers[STRANGER].id));
 }
-END_TEST
 
-START_TEST(the_first_request_goes_to_the_neighbour_that_delivered_the_record)
+TEST(the_first_request_goes_to_the_neighbour_that_delivered_the_record)
 {
     start_fleet();
     ask_often(MEMBER, 0);
@@ -74,9 +73,8 @@ START_TEST(the_first_request_goes_to_the_neighbour_that_delivered_the_record)
     ck_assert_uint_eq(requests_to(SOURCE), TRIES);
     ck_assert_uint_eq(COUNTER(definitions_asked), TRIES);
 }
-END_TEST
 
-START_TEST(another_neighbour_replaces_a_source_that_is_gone)
+TEST(another_neighbour_replaces_a_source_that_is_gone, .loops = 2)
 {
     start_fleet();
     if (_i == 0)
@@ -86,10 +84,9 @@ START_TEST(another_neighbour_replaces_a_source_that_is_gone)
     ask(MEMBER, 0);
     ck_assert_uint_eq(requests_to(OTHER), 1);
 }
-END_TEST
 
 /* Any other neighbour may have the record from this node, and would return the request. */
-START_TEST(a_neighbour_that_delivered_a_copy_of_the_record_is_the_second_choice)
+TEST(a_neighbour_that_delivered_a_copy_of_the_record_is_the_second_choice, .loops = 2)
 {
     start_fleet();
     joins(STRANGER);
@@ -103,27 +100,25 @@ START_TEST(a_neighbour_that_delivered_a_copy_of_the_record_is_the_second_choice)
     ck_assert_uint_eq(requests_to(OTHER), TRIES);
     ck_assert_uint_eq(hs_core_links_lost(s.core), _i == 0);
 }
-END_TEST
 
-START_TEST(another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected)
+TEST(another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected)
 {
     start_fleet();
     closes(peers[OTHER].in);
     ask_often(OTHER, 0);
     ck_assert_uint_eq(requests_to(SOURCE), TRIES);
 }
-END_TEST
 
-START_TEST(a_neighbour_is_asked_for_its_own_definitions_except_in_the_second_attempt)
+TEST(a_neighbour_is_asked_for_its_own_definitions_except_in_the_second_attempt,
+     .loops = HS_DEFINITIONS_ATTEMPTS)
 {
     start_fleet();
     ask_often(SOURCE, (uint32_t)_i);
     ck_assert_uint_eq(requests_to(SOURCE) + requests_to(OTHER), TRIES);
     ck_assert_int_eq(requests_to(OTHER) > 0, _i == 1);
 }
-END_TEST
 
-START_TEST(only_the_later_attempts_dial_the_member)
+TEST(only_the_later_attempts_dial_the_member, .loops = HS_DEFINITIONS_ATTEMPTS)
 {
     start_fleet();
     ask(MEMBER, (uint32_t)_i);
@@ -131,9 +126,8 @@ START_TEST(only_the_later_attempts_dial_the_member)
     ck_assert_uint_eq(peers[MEMBER].dials_n, _i >= DIALLING_ATTEMPT);
     ck_assert_uint_eq(requests_to(SOURCE) + requests_to(OTHER), 1);
 }
-END_TEST
 
-START_TEST(a_dialled_member_is_asked_once_it_is_a_neighbour)
+TEST(a_dialled_member_is_asked_once_it_is_a_neighbour)
 {
     start_fleet();
     ask(MEMBER, DIALLING_ATTEMPT);
@@ -146,9 +140,8 @@ START_TEST(a_dialled_member_is_asked_once_it_is_a_neighbour)
     ask(MEMBER, DIALLING_ATTEMPT);
     ck_assert_uint_eq(requests_to(MEMBER), 1);
 }
-END_TEST
 
-START_TEST(a_member_that_is_suspect_or_has_no_address_is_not_dialled)
+TEST(a_member_that_is_suspect_or_has_no_address_is_not_dialled, .loops = 2)
 {
     peers[MEMBER].ip = _i == 0 ? "" : peers[MEMBER].ip;
     start_fleet();
@@ -159,9 +152,8 @@ START_TEST(a_member_that_is_suspect_or_has_no_address_is_not_dialled)
     ck_assert_uint_eq(peers[MEMBER].dials_n, 0);
     ck_assert_uint_eq(COUNTER(definitions_asked), 1);
 }
-END_TEST
 
-START_TEST(a_node_without_neighbours_sends_no_request)
+TEST(a_node_without_neighbours_sends_no_request)
 {
     start_fleet();
     closes(peers[OTHER].in);
@@ -170,18 +162,16 @@ START_TEST(a_node_without_neighbours_sends_no_request)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
     ck_assert_uint_eq(COUNTER(definitions_asked), 0);
 }
-END_TEST
 
-START_TEST(nobody_is_asked_about_this_node_or_a_stranger)
+TEST(nobody_is_asked_about_this_node_or_a_stranger)
 {
     start_fleet();
     ask(SELF, 0);
     ask(STRANGER, 0);
     ck_assert_uint_eq(requests_to(SOURCE) + requests_to(OTHER), 0);
 }
-END_TEST
 
-START_TEST(a_full_mesh_asks_the_member_itself_on_the_outbound_link)
+TEST(a_full_mesh_asks_the_member_itself_on_the_outbound_link, .loops = HS_DEFINITIONS_ATTEMPTS)
 {
     prepare_cluster(0, HS_MESH_NONE);
     peers[2].host = HOST_SILENT;
@@ -192,9 +182,8 @@ START_TEST(a_full_mesh_asks_the_member_itself_on_the_outbound_link)
     ck_assert_uint_eq(requests_to(1), 1);
     ck_assert_uint_eq(COUNTER(definitions_asked), 1);
 }
-END_TEST
 
-START_TEST(a_sparse_cluster_dials_the_member_once)
+TEST(a_sparse_cluster_dials_the_member_once)
 {
     prepare_cluster(0, HS_MESH_SPARSE);
     start_from(nodes_conf(1));
@@ -203,9 +192,8 @@ START_TEST(a_sparse_cluster_dials_the_member_once)
     ask_often(MEMBER, DIALLING_ATTEMPT);
     ck_assert_uint_eq(peers[MEMBER].dials_n, 1);
 }
-END_TEST
 
-START_TEST(a_reply_carries_the_definitions_unless_its_link_has_closed)
+TEST(a_reply_carries_the_definitions_unless_its_link_has_closed)
 {
     start_fleet();
     struct hs_definitions_message m = {
@@ -224,14 +212,13 @@ START_TEST(a_reply_carries_the_definitions_unless_its_link_has_closed)
     command(send);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
 }
-END_TEST
 
 static const struct {
     uint32_t member;
     bool is_for_all, changes;
 } known[] = {{MEMBER, false, true}, {STRANGER, false, false}, {STRANGER, true, true}};
 
-START_TEST(new_definitions_of_a_member_change_the_topology_version)
+TEST(new_definitions_of_a_member_change_the_topology_version, .loops = ROWS(known))
 {
     start_fleet();
     uint64_t version = hs_core_version(s.core);
@@ -242,10 +229,9 @@ START_TEST(new_definitions_of_a_member_change_the_topology_version)
                             .definitions.message = &(struct hs_definitions_message){.hash = HASH}});
     ck_assert_int_eq(hs_core_version(s.core) > version, known[_i].changes);
 }
-END_TEST
 
 /* The frame's request for a heartbeat reply is ignored. */
-START_TEST(a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_effect)
+TEST(a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_effect, .loops = 2)
 {
     struct hs_item item = {.type = _i == 0 ? HS_ITEM_DEFINITIONS_WANTED : HS_ITEM_DEFINITIONS,
                            .id = id_of(MEMBER)};
@@ -260,36 +246,5 @@ START_TEST(a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_ef
     mesh_frame(peers[STRANGER].in, 0);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DEFINITIONS), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_definitions");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, the_core_shows_a_summary_and_knows_its_members);
-    tcase_add_test(t, the_first_request_goes_to_the_neighbour_that_delivered_the_record);
-    tcase_add_loop_test(t, another_neighbour_replaces_a_source_that_is_gone, 0, 2);
-    tcase_add_loop_test(t, a_neighbour_that_delivered_a_copy_of_the_record_is_the_second_choice, 0,
-                        2);
-    tcase_add_test(t, another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected);
-    tcase_add_loop_test(t,
-                        a_neighbour_is_asked_for_its_own_definitions_except_in_the_second_attempt,
-                        0, HS_DEFINITIONS_ATTEMPTS);
-    tcase_add_loop_test(t, only_the_later_attempts_dial_the_member, 0, HS_DEFINITIONS_ATTEMPTS);
-    tcase_add_test(t, a_dialled_member_is_asked_once_it_is_a_neighbour);
-    tcase_add_loop_test(t, a_member_that_is_suspect_or_has_no_address_is_not_dialled, 0, 2);
-    tcase_add_test(t, a_node_without_neighbours_sends_no_request);
-    tcase_add_test(t, nobody_is_asked_about_this_node_or_a_stranger);
-    tcase_add_loop_test(t, a_full_mesh_asks_the_member_itself_on_the_outbound_link, 0,
-                        HS_DEFINITIONS_ATTEMPTS);
-    tcase_add_test(t, a_sparse_cluster_dials_the_member_once);
-    tcase_add_test(t, a_reply_carries_the_definitions_unless_its_link_has_closed);
-    tcase_add_loop_test(t, new_definitions_of_a_member_change_the_topology_version, 0,
-                        sizeof(known) / sizeof(known[0]));
-    tcase_add_loop_test(
-        t, a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_effect, 0, 2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -14,7 +14,7 @@ static const struct {
             {HS_HANDSHAKE_START_MS, HS_DIAL_SHED, true, true},
             {HS_HANDSHAKE_PEER_MS, HS_DIAL_HUNG, false, true}};
 
-START_TEST(a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead)
+TEST(a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead, .loops = ROWS(ends))
 {
     s.conf.has_key = true;
     silence(PEER, PEER);
@@ -33,16 +33,5 @@ START_TEST(a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead)
     ck_assert_uint_ge(peers[PEER].dials_n, 2);
     ck_assert_int_eq(fleet_is_trusted(s.core, ix_of(PEER)), !ends[_i].is_miss);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/dials");
-    TCase *t = tcase_create("dials");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead, 0,
-                        ROWS(ends));
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -57,7 +57,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(only_a_hearsayd_without_the_required_marks_is_refused)
+TEST(only_a_hearsayd_without_the_required_marks_is_refused, .loops = PEERS_N)
 {
     const struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
     struct hs_link l = solo_accept(&s);
@@ -70,9 +70,8 @@ START_TEST(only_a_hearsayd_without_the_required_marks_is_refused)
     solo_frame(&s, l, hs_wire_build_publish(s.frame, HS_MSG_PUBLISH, &p, true));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), !is_too_old);
 }
-END_TEST
 
-START_TEST(a_refused_member_keeps_its_address_and_is_admitted_after_its_upgrade)
+TEST(a_refused_member_keeps_its_address_and_is_admitted_after_its_upgrade)
 {
     struct hs_link l = solo_connect(&s, PEER);
 
@@ -83,9 +82,8 @@ START_TEST(a_refused_member_keeps_its_address_and_is_admitted_after_its_upgrade)
     ck_assert_int_eq(s.core->hot[PEER].ping_sent, 0);
     ck_assert_str_eq(shown(0).ip, "");
 }
-END_TEST
 
-START_TEST(a_neighbour_without_a_clock_is_shown_and_not_refused)
+TEST(a_neighbour_without_a_clock_is_shown_and_not_refused)
 {
     struct hs_link l = solo_accept(&s);
 
@@ -99,16 +97,5 @@ START_TEST(a_neighbour_without_a_clock_is_shown_and_not_refused)
         ck_assert(!shown(0).is_refused && (shown(0).ip[0] == '\0') == has_clock);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core old peers");
-    TCase *t = tcase_create("old peers");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, only_a_hearsayd_without_the_required_marks_is_refused, 0, PEERS_N);
-    tcase_add_test(t, a_refused_member_keeps_its_address_and_is_admitted_after_its_upgrade);
-    tcase_add_test(t, a_neighbour_without_a_clock_is_shown_and_not_refused);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

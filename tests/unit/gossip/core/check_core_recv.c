@@ -22,7 +22,7 @@ static uint64_t counter(enum counter which)
     return s.core->counters[which];
 }
 
-START_TEST(only_members_messages_count)
+TEST(only_members_messages_count)
 {
     struct hs_link stranger = solo_accept(&s);
     struct hs_node_id about = solo_id(2);
@@ -35,9 +35,8 @@ START_TEST(only_members_messages_count)
     solo_frame(&s, l, hs_wire_build_fail(s.frame, &about));
     ck_assert(has_flag(s.core, 2, HS_NODE_FAIL));
 }
-END_TEST
 
-START_TEST(a_verdict_about_us_or_nobody_we_know_changes_nothing)
+TEST(a_verdict_about_us_or_nobody_we_know_changes_nothing)
 {
     struct hs_node_id about[] = {solo_id(0), solo_id(9)};
 
@@ -47,9 +46,8 @@ START_TEST(a_verdict_about_us_or_nobody_we_know_changes_nothing)
     }
     ck_assert_uint_eq(counter(COUNT_fail), 0);
 }
-END_TEST
 
-START_TEST(an_update_with_a_newer_epoch_makes_its_node_a_master)
+TEST(an_update_with_a_newer_epoch_makes_its_node_a_master)
 {
     struct hs_node_id about = solo_id(3);
     uint8_t slots[HS_SLOTS_BYTES] = {4}; /* slot 2 */
@@ -60,9 +58,8 @@ START_TEST(an_update_with_a_newer_epoch_makes_its_node_a_master)
     ck_assert(has_flag(s.core, 3, HS_NODE_MASTER));
     ck_assert_uint_eq(cold_of(s.core, 3)->config_epoch, 9);
 }
-END_TEST
 
-START_TEST(an_update_about_us_or_nobody_or_an_old_one_is_dropped)
+TEST(an_update_about_us_or_nobody_or_an_old_one_is_dropped)
 {
     struct hs_node_id about[] = {solo_id(0), solo_id(9), solo_id(2)};
     const uint64_t epochs[] = {9, 9, 2};
@@ -75,9 +72,8 @@ START_TEST(an_update_about_us_or_nobody_or_an_old_one_is_dropped)
     ck_assert_uint_eq(s.core->slots.owner[0], SELF);
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 0);
 }
-END_TEST
 
-START_TEST(a_publish_is_delivered_and_a_light_one_needs_a_known_link)
+TEST(a_publish_is_delivered_and_a_light_one_needs_a_known_link)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"hello", 1, 5};
     struct hs_link stranger = solo_accept(&s);
@@ -93,10 +89,9 @@ START_TEST(a_publish_is_delivered_and_a_light_one_needs_a_known_link)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 0);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
 }
-END_TEST
 
 /* A Valkey says MEET, answers us, and then publishes on the connection of its MEET. */
-START_TEST(a_light_frame_is_from_whoever_said_meet_on_its_link)
+TEST(a_light_frame_is_from_whoever_said_meet_on_its_link)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"hello", 1, 5};
     struct hs_hdr h = solo_hdr(9);
@@ -113,9 +108,8 @@ START_TEST(a_light_frame_is_from_whoever_said_meet_on_its_link)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 0);
     ck_assert_uint_eq(s.core->links[met.ix].node, ix);
 }
-END_TEST
 
-START_TEST(types_we_have_no_use_for_are_counted_and_their_epoch_is_heard)
+TEST(types_we_have_no_use_for_are_counted_and_their_epoch_is_heard)
 {
     const uint8_t module[8] = {0};
     struct hs_hdr h = solo_hdr(1);
@@ -128,9 +122,8 @@ START_TEST(types_we_have_no_use_for_are_counted_and_their_epoch_is_heard)
     ck_assert_uint_eq(counter(COUNT_unknown_type), 1);
     ck_assert_uint_eq(s.core->current_epoch, 40);
 }
-END_TEST
 
-START_TEST(a_sender_without_a_valid_id_or_with_ours_is_a_stranger)
+TEST(a_sender_without_a_valid_id_or_with_ours_is_a_stranger)
 {
     struct hs_hdr h = solo_hdr(0);
 
@@ -141,9 +134,8 @@ START_TEST(a_sender_without_a_valid_id_or_with_ours_is_a_stranger)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(s.core->nodes_n, 4);
 }
-END_TEST
 
-START_TEST(what_comes_on_a_connection_we_closed_is_ignored)
+TEST(what_comes_on_a_connection_we_closed_is_ignored)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -155,9 +147,8 @@ START_TEST(what_comes_on_a_connection_we_closed_is_ignored)
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     ck_assert(cold_of(s.core, 1)->has_inbound);
 }
-END_TEST
 
-START_TEST(the_end_of_a_connection_is_noticed_on_either_side)
+TEST(the_end_of_a_connection_is_noticed_on_either_side)
 {
     struct hs_link to = solo_connect(&s, 2);
 
@@ -167,9 +158,8 @@ START_TEST(the_end_of_a_connection_is_noticed_on_either_side)
     ck_assert(!cold_of(s.core, 1)->has_inbound);
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = solo_accept(&s)});
 }
-END_TEST
 
-START_TEST(another_id_at_a_nodes_address_takes_the_address_away)
+TEST(another_id_at_a_nodes_address_takes_the_address_away)
 {
     struct hs_hdr h = solo_hdr(9);
 
@@ -179,10 +169,9 @@ START_TEST(another_id_at_a_nodes_address_takes_the_address_away)
     ck_assert_uint_eq(cold_of(s.core, 2)->link_state, LINK_NONE);
     ck_assert_int_ne(s.core->hot[2].ping_sent, 0); /* nowhere to connect, but waited for */
 }
-END_TEST
 
 /* A message of any type, with whatever it says: the epoch of its header too. */
-START_TEST(who_answers_at_a_nodes_address_under_another_id_is_not_heard_as_that_node)
+TEST(who_answers_at_a_nodes_address_under_another_id_is_not_heard_as_that_node)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_node_id about = solo_id(3);
@@ -197,9 +186,8 @@ START_TEST(who_answers_at_a_nodes_address_under_another_id_is_not_heard_as_that_
     ck_assert(has_flag(s.core, 2, HS_NODE_NOADDR));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
 }
-END_TEST
 
-START_TEST(a_node_may_say_on_our_connection_what_it_says_on_its_own)
+TEST(a_node_may_say_on_our_connection_what_it_says_on_its_own)
 {
     struct hs_node_id about = solo_id(3);
     struct hs_link to = solo_connect(&s, 2);
@@ -209,9 +197,8 @@ START_TEST(a_node_may_say_on_our_connection_what_it_says_on_its_own)
     ck_assert(has_flag(s.core, 3, HS_NODE_FAIL));
     ck_assert_uint_eq(counter(COUNT_id_mismatch), 0);
 }
-END_TEST
 
-START_TEST(a_sharded_message_is_delivered_as_one)
+TEST(a_sharded_message_is_delivered_as_one)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"t", 1, 1};
 
@@ -220,9 +207,8 @@ START_TEST(a_sharded_message_is_delivered_as_one)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 1);
     ck_assert(s.acts.v[0].deliver.sharded);
 }
-END_TEST
 
-START_TEST(an_epoch_that_no_cluster_reaches_is_not_heard)
+TEST(an_epoch_that_no_cluster_reaches_is_not_heard)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_node_id id = solo_id(2);
@@ -235,29 +221,5 @@ START_TEST(an_epoch_that_no_cluster_reaches_is_not_heard)
     solo_frame(&s, l, hs_wire_build_update(s.frame, EPOCH_MAX + 1, &id, none));
     ck_assert_uint_eq(cold_of(s.core, 2)->config_epoch, 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv");
-    TCase *tc = tcase_create("recv");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, only_members_messages_count);
-    tcase_add_test(tc, a_verdict_about_us_or_nobody_we_know_changes_nothing);
-    tcase_add_test(tc, an_update_with_a_newer_epoch_makes_its_node_a_master);
-    tcase_add_test(tc, an_update_about_us_or_nobody_or_an_old_one_is_dropped);
-    tcase_add_test(tc, a_publish_is_delivered_and_a_light_one_needs_a_known_link);
-    tcase_add_test(tc, a_light_frame_is_from_whoever_said_meet_on_its_link);
-    tcase_add_test(tc, types_we_have_no_use_for_are_counted_and_their_epoch_is_heard);
-    tcase_add_test(tc, a_sender_without_a_valid_id_or_with_ours_is_a_stranger);
-    tcase_add_test(tc, what_comes_on_a_connection_we_closed_is_ignored);
-    tcase_add_test(tc, the_end_of_a_connection_is_noticed_on_either_side);
-    tcase_add_test(tc, another_id_at_a_nodes_address_takes_the_address_away);
-    tcase_add_test(tc, who_answers_at_a_nodes_address_under_another_id_is_not_heard_as_that_node);
-    tcase_add_test(tc, a_node_may_say_on_our_connection_what_it_says_on_its_own);
-    tcase_add_test(tc, a_sharded_message_is_delivered_as_one);
-    tcase_add_test(tc, an_epoch_that_no_cluster_reaches_is_not_heard);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

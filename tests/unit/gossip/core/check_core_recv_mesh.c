@@ -133,23 +133,21 @@ static uint32_t items_sent(uint16_t type)
     return n;
 }
 
-START_TEST(an_older_record_never_overrules_a_newer_one)
+TEST(an_older_record_never_overrules_a_newer_one)
 {
     replica_record(MASTER, V - 2, PEER, 0);
     ck_assert(is_voter(s.core, MASTER));
     ck_assert_uint_eq(s.core->mesh.entries[MASTER].version, V);
 }
-END_TEST
 
-START_TEST(a_record_from_before_a_known_promotion_does_not_demote)
+TEST(a_record_from_before_a_known_promotion_does_not_demote)
 {
     replica_record(MASTER, V + 2, PEER, 0);
     ck_assert(is_voter(s.core, MASTER));
 }
-END_TEST
 
 /* A replica's record has no slots, so only its header shows what this node had taken over. */
-START_TEST(a_header_after_the_record_restores_a_forgotten_promotion)
+TEST(a_header_after_the_record_restores_a_forgotten_promotion)
 {
     uint8_t slots[HS_SLOTS_BYTES] = {0};
     struct hs_node_id self = solo_id(0);
@@ -171,9 +169,8 @@ START_TEST(a_header_after_the_record_restores_a_forgotten_promotion)
     solo_frame(&s, peer, hs_wire_build_plain(s.frame, HS_MSG_PING));
     ck_assert(is_voter(s.core, SELF));
 }
-END_TEST
 
-START_TEST(only_a_newer_record_lifts_fail)
+TEST(only_a_newer_record_lifts_fail)
 {
     status_arrives(REPLICA, V, HS_MESH_FAIL, 0);
     replica_record(REPLICA, V, MASTER, 0);
@@ -185,9 +182,8 @@ START_TEST(only_a_newer_record_lifts_fail)
     solo_ticks(&s, 1);
     ck_assert(!has_flag(s.core, REPLICA, HS_NODE_FAIL));
 }
-END_TEST
 
-START_TEST(an_old_verdict_waits_for_a_refutation)
+TEST(an_old_verdict_waits_for_a_refutation, .loops = 2)
 {
     status_arrives(MASTER, V, HS_MESH_FAIL, UINT16_MAX);
     ck_assert(!has_flag(s.core, MASTER, HS_NODE_FAIL));
@@ -197,9 +193,8 @@ START_TEST(an_old_verdict_waits_for_a_refutation)
         solo_tick(&s, 20);
     ck_assert_int_eq(has_flag(s.core, MASTER, HS_NODE_FAIL), _i == 0);
 }
-END_TEST
 
-START_TEST(a_verdict_ages_while_its_frame_waits)
+TEST(a_verdict_ages_while_its_frame_waits, .loops = 2)
 {
     struct hs_view v;
 
@@ -214,18 +209,16 @@ START_TEST(a_verdict_ages_while_its_frame_waits)
                                      .recv.waited_ms = _i == 0 ? 0 : 5000});
     ck_assert_int_eq(has_flag(s.core, MASTER, HS_NODE_FAIL), _i == 0);
 }
-END_TEST
 
-START_TEST(a_replica_finds_a_master_whose_record_came_later)
+TEST(a_replica_finds_a_master_whose_record_came_later)
 {
     replica_record(REPLICA, V + 2, NEW, 0);
     master_record(NEW, V, 7, NEW);
     solo_ticks(&s, 1);
     ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, core_index_find(s.core, id_of(NEW)));
 }
-END_TEST
 
-START_TEST(a_claim_that_lost_wins_when_the_owner_gives_up_the_slot)
+TEST(a_claim_that_lost_wins_when_the_owner_gives_up_the_slot)
 {
     master_record(PEER, V + 2, 5, MASTER);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], MASTER);
@@ -233,9 +226,8 @@ START_TEST(a_claim_that_lost_wins_when_the_owner_gives_up_the_slot)
     solo_ticks(&s, 1);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], PEER);
 }
-END_TEST
 
-START_TEST(a_request_waits_for_fail_and_the_vote_for_the_disk)
+TEST(a_request_waits_for_fail_and_the_vote_for_the_disk)
 {
     replica_record(REPLICA, V + 2, MASTER, 50);
     solo_tick(&s, 20);
@@ -250,7 +242,6 @@ START_TEST(a_request_waits_for_fail_and_the_vote_for_the_disk)
     solo_ticks(&s, 1);
     ck_assert_uint_eq(items_sent(HS_ITEM_VOTES), 1);
 }
-END_TEST
 
 static const struct {
     uint32_t master;
@@ -258,7 +249,7 @@ static const struct {
     bool is_granted;
 } seconds[] = {{PEER, 40, true}, {PEER, 50, false}, {MASTER, 40, false}, {MASTER, 60, true}};
 
-START_TEST(a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard)
+TEST(a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard, .loops = 4)
 {
     status_arrives(MASTER, V, HS_MESH_FAIL, 0);
     status_arrives(PEER, V, HS_MESH_FAIL, 0);
@@ -267,7 +258,6 @@ START_TEST(a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard)
     ck_assert_uint_eq(s.core->mesh.voted_n, 1 + seconds[_i].is_granted);
     ck_assert_uint_ge(s.core->vote.last_epoch, 50);
 }
-END_TEST
 
 static const struct {
     uint64_t still_asks;
@@ -277,7 +267,7 @@ static const struct {
               {0, 4000, 0, false},  {0, 6000, 0, true},   {0, 6000, 1000, false}};
 
 /* The votes for the first replica may still be under way, and then both replicas would win. */
-START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
+TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, .loops = 6)
 {
     struct hs_core_conf conf = s.core->conf;
 
@@ -292,9 +282,8 @@ START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
     replica_record(NEW, V, MASTER, 60);
     ck_assert_uint_eq(s.core->vote.last_epoch, rivals[_i].is_granted ? 60 : 50);
 }
-END_TEST
 
-START_TEST(a_candidate_withdraws_only_for_a_better_replica)
+TEST(a_candidate_withdraws_only_for_a_better_replica, .loops = 2)
 {
     struct hs_topo *boot = solo_replica();
     bool is_better = _i == 1;
@@ -316,9 +305,8 @@ START_TEST(a_candidate_withdraws_only_for_a_better_replica)
     replica_record(NEW, V, master, 60);
     ck_assert_int_eq(core_election_asks(s.core) == 0, is_better);
 }
-END_TEST
 
-START_TEST(a_vote_counts_only_while_the_record_requests_its_epoch)
+TEST(a_vote_counts_only_while_the_record_requests_its_epoch, .loops = 3)
 {
     static const uint64_t asks[] = {50, 0, 49};
 
@@ -330,9 +318,8 @@ START_TEST(a_vote_counts_only_while_the_record_requests_its_epoch)
     solo_ticks(&s, 1);
     ck_assert_uint_eq(items_sent(HS_ITEM_VOTES), _i == 0);
 }
-END_TEST
 
-START_TEST(epochs_that_the_voter_forgot_stay_used)
+TEST(epochs_that_the_voter_forgot_stay_used)
 {
     for (uint64_t epoch = 10; epoch < 10 + 2 * 3 * VOTED_MAX; epoch += 2)
         core_mesh_voted(s.core, MASTER, epoch);
@@ -340,7 +327,6 @@ START_TEST(epochs_that_the_voter_forgot_stay_used)
         ck_assert(!core_mesh_may_vote(s.core, PEER, epoch));
     ck_assert(core_mesh_may_vote(s.core, PEER, 9 + 2 * 3 * VOTED_MAX - 2));
 }
-END_TEST
 
 /* A tally about REPLICA with the report of one node, or of none for NIL16. */
 static void tally_arrives(uint64_t round, uint16_t by, enum hs_tally_form form, uint32_t age_ms)
@@ -356,7 +342,7 @@ static void tally_arrives(uint64_t round, uint16_t by, enum hs_tally_form form, 
                                   .data_len = form == HS_TALLY_IDS ? HS_ID_LEN : 1});
 }
 
-START_TEST(the_reports_of_a_round_merge_and_a_higher_round_replaces_them)
+TEST(the_reports_of_a_round_merge_and_a_higher_round_replaces_them)
 {
     struct hs_node_id id = solo_id(REPLICA);
     struct hs_accuser first;
@@ -373,9 +359,8 @@ START_TEST(the_reports_of_a_round_merge_and_a_higher_round_replaces_them)
     tally_arrives(5, PEER, HS_TALLY_BITMAP, 0);
     ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 0);
 }
-END_TEST
 
-START_TEST(a_round_expires_two_timeouts_after_it_was_opened)
+TEST(a_round_expires_two_timeouts_after_it_was_opened)
 {
     tally_arrives(1, PEER, HS_TALLY_BITMAP, 2 * s.conf.node_timeout_ms - 50);
     ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 1);
@@ -383,9 +368,8 @@ START_TEST(a_round_expires_two_timeouts_after_it_was_opened)
         solo_tick(&s, 20);
     ck_assert_uint_eq(s.core->mesh.tallies_n, 0);
 }
-END_TEST
 
-START_TEST(a_bitmap_over_other_members_is_not_counted)
+TEST(a_bitmap_over_other_members_is_not_counted)
 {
     other_members = 0x100;
     tally_arrives(1, PEER, HS_TALLY_BITMAP, 0);
@@ -393,9 +377,8 @@ START_TEST(a_bitmap_over_other_members_is_not_counted)
     tally_arrives(1, PEER, HS_TALLY_IDS, 0);
     ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 1);
 }
-END_TEST
 
-START_TEST(reports_stay_with_their_voters_when_a_member_leaves_or_joins)
+TEST(reports_stay_with_their_voters_when_a_member_leaves_or_joins)
 {
     uint32_t rank = 0;
 
@@ -407,18 +390,16 @@ START_TEST(reports_stay_with_their_voters_when_a_member_leaves_or_joins)
     ck_assert_uint_eq(core_tally_next(s.core, REPLICA, &rank), MASTER);
     ck_assert_uint_eq(core_tally_count(s.core, REPLICA), 1);
 }
-END_TEST
 
-START_TEST(a_report_of_ours_without_a_failed_probe_is_withdrawn)
+TEST(a_report_of_ours_without_a_failed_probe_is_withdrawn)
 {
     tally_arrives(7, SELF, HS_TALLY_BITMAP, 0);
     solo_ticks(&s, 1);
     ck_assert_uint_eq(s.core->mesh.tallies[0].round, 8);
     ck_assert_uint_eq(core_tally_size(s.core, REPLICA), 0);
 }
-END_TEST
 
-START_TEST(the_stall_guard_ends_after_a_timeout_and_four_stalls)
+TEST(the_stall_guard_ends_after_a_timeout_and_four_stalls)
 {
     int64_t stall_ms = s.conf.node_timeout_ms * 3 / 4, since = s.now.mono.ms;
 
@@ -430,9 +411,8 @@ START_TEST(the_stall_guard_ends_after_a_timeout_and_four_stalls)
     solo_tick(&s, 20 * stall_ms);
     ck_assert_int_gt(core_stall_guard_until(s.core, MASTER, since), s.now.mono.ms);
 }
-END_TEST
 
-START_TEST(a_forgotten_member_returns_only_with_a_new_record_after_the_ban)
+TEST(a_forgotten_member_returns_only_with_a_new_record_after_the_ban)
 {
     item_arrives((struct hs_item){.type = HS_ITEM_FORGET, .id = id_of(REPLICA), .number = 2});
     replica_record(REPLICA, V + 2, MASTER, 0);
@@ -445,9 +425,8 @@ START_TEST(a_forgotten_member_returns_only_with_a_new_record_after_the_ban)
     replica_record(REPLICA, V + 2, MASTER, 0);
     ck_assert_uint_eq(s.core->nodes_n, 4);
 }
-END_TEST
 
-START_TEST(records_survive_the_compaction_of_their_arena)
+TEST(records_survive_the_compaction_of_their_arena)
 {
     for (uint64_t version = V + 2; version < V + 400; version += 4) {
         master_record(NEW, version, 0, MASTER);
@@ -458,9 +437,8 @@ START_TEST(records_survive_the_compaction_of_their_arena)
     ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, MASTER);
     ck_assert(!s.core->mesh.entries[REPLICA].is_unsettled);
 }
-END_TEST
 
-START_TEST(implausible_versions_and_epochs_change_nothing)
+TEST(implausible_versions_and_epochs_change_nothing)
 {
     master_record(MASTER, UINT64_MAX - 1, 9, PEER);
     status_arrives(SELF, UINT64_MAX, HS_MESH_FAIL, 0);
@@ -468,7 +446,6 @@ START_TEST(implausible_versions_and_epochs_change_nothing)
     ck_assert_uint_eq(s.core->slots.owner[PEER], PEER);
     ck_assert_uint_eq(s.core->mesh.heard_version, 0);
 }
-END_TEST
 
 static void import_from_master(void)
 {
@@ -482,16 +459,15 @@ static void import_from_master(void)
     solo_saved(&s);
 }
 
-START_TEST(an_imported_slot_is_kept_against_a_late_claim_of_its_source)
+TEST(an_imported_slot_is_kept_against_a_late_claim_of_its_source)
 {
     import_from_master();
     master_record(MASTER, V + 2, 90, MASTER);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], SELF);
     ck_assert_uint_gt(cold_of(s.core, SELF)->config_epoch, 90);
 }
-END_TEST
 
-START_TEST(an_imported_slot_is_not_kept_against_a_member_that_cannot_reply)
+TEST(an_imported_slot_is_not_kept_against_a_member_that_cannot_reply)
 {
     import_from_master();
     master_record(PEER, V + 2, 90, MASTER);
@@ -501,9 +477,8 @@ START_TEST(an_imported_slot_is_not_kept_against_a_member_that_cannot_reply)
     master_record(PEER, V + 4, 90, MASTER);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], PEER);
 }
-END_TEST
 
-START_TEST(an_importer_outbids_its_source_at_most_16_times)
+TEST(an_importer_outbids_its_source_at_most_16_times)
 {
     import_from_master();
     for (uint64_t k = 1; k <= 17; k++) {
@@ -513,7 +488,6 @@ START_TEST(an_importer_outbids_its_source_at_most_16_times)
     ck_assert_uint_eq(s.core->slots.owner[MASTER], MASTER);
     ck_assert_uint_eq(s.core->counters[COUNT_mesh_outbids_refused], 1);
 }
-END_TEST
 
 static void vote_arrives(uint32_t candidate, uint64_t epoch, enum hs_tally_form form)
 {
@@ -527,7 +501,7 @@ static void vote_arrives(uint32_t candidate, uint64_t epoch, enum hs_tally_form 
                                   .data_len = form == HS_TALLY_IDS ? HS_ID_LEN : 1});
 }
 
-START_TEST(votes_merge_only_for_a_known_request_and_known_voters)
+TEST(votes_merge_only_for_a_known_request_and_known_voters, .loops = 2)
 {
     replica_record(REPLICA, V + 2, MASTER, 50);
     const struct tally *t = core_tally_of(s.core, REPLICA, TALLY_VOTES);
@@ -547,52 +521,13 @@ START_TEST(votes_merge_only_for_a_known_request_and_known_voters)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(REPLICA)});
     ck_assert_uint_eq(s.core->mesh.tallies_n, 0);
 }
-END_TEST
 
-START_TEST(a_relayed_member_without_an_address_is_added_as_noaddr)
+TEST(a_relayed_member_without_an_address_is_added_as_noaddr, .loops = 2)
 {
     item_arrives((struct hs_item){.type = HS_ITEM_MEMBER, .id = id_of(NEW), .cport = (uint16_t)_i});
     uint16_t ix = core_index_find(s.core, id_of(NEW));
     ck_assert_uint_ne(ix, NIL16);
     ck_assert(has_flag(s.core, ix, HS_NODE_NOADDR));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_mesh");
-    TCase *tc = tcase_create("recv_mesh");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, votes_merge_only_for_a_known_request_and_known_voters, 0, 2);
-    tcase_add_loop_test(tc, a_relayed_member_without_an_address_is_added_as_noaddr, 0, 2);
-    tcase_add_test(tc, an_older_record_never_overrules_a_newer_one);
-    tcase_add_test(tc, a_record_from_before_a_known_promotion_does_not_demote);
-    tcase_add_test(tc, a_header_after_the_record_restores_a_forgotten_promotion);
-    tcase_add_test(tc, only_a_newer_record_lifts_fail);
-    tcase_add_loop_test(tc, an_old_verdict_waits_for_a_refutation, 0, 2);
-    tcase_add_loop_test(tc, a_verdict_ages_while_its_frame_waits, 0, 2);
-    tcase_add_test(tc, a_replica_finds_a_master_whose_record_came_later);
-    tcase_add_test(tc, a_claim_that_lost_wins_when_the_owner_gives_up_the_slot);
-    tcase_add_test(tc, a_request_waits_for_fail_and_the_vote_for_the_disk);
-    tcase_add_loop_test(tc, a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard, 0,
-                        4);
-    tcase_add_loop_test(tc, a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, 0, 6);
-    tcase_add_loop_test(tc, a_candidate_withdraws_only_for_a_better_replica, 0, 2);
-    tcase_add_loop_test(tc, a_vote_counts_only_while_the_record_requests_its_epoch, 0, 3);
-    tcase_add_test(tc, epochs_that_the_voter_forgot_stay_used);
-    tcase_add_test(tc, the_reports_of_a_round_merge_and_a_higher_round_replaces_them);
-    tcase_add_test(tc, a_round_expires_two_timeouts_after_it_was_opened);
-    tcase_add_test(tc, a_bitmap_over_other_members_is_not_counted);
-    tcase_add_test(tc, reports_stay_with_their_voters_when_a_member_leaves_or_joins);
-    tcase_add_test(tc, a_report_of_ours_without_a_failed_probe_is_withdrawn);
-    tcase_add_test(tc, the_stall_guard_ends_after_a_timeout_and_four_stalls);
-    tcase_add_test(tc, a_forgotten_member_returns_only_with_a_new_record_after_the_ban);
-    tcase_add_test(tc, records_survive_the_compaction_of_their_arena);
-    tcase_add_test(tc, implausible_versions_and_epochs_change_nothing);
-    tcase_add_test(tc, an_imported_slot_is_kept_against_a_late_claim_of_its_source);
-    tcase_add_test(tc, an_imported_slot_is_not_kept_against_a_member_that_cannot_reply);
-    tcase_add_test(tc, an_importer_outbids_its_source_at_most_16_times);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -21,16 +21,15 @@ static void fail_message_arrives(struct hs_link l, uint32_t about)
     frame_arrives(l, hs_wire_build_fail(s.frame, &peers[about].id));
 }
 
-START_TEST(items_about_a_placeholder_are_ignored)
+TEST(items_about_a_placeholder_are_ignored)
 {
     start_with_placeholder();
     failed_record_arrives(STRANGER, 0);
     ck_assert_uint_eq(shown(STRANGER)->flags & HS_NODE_FAIL, 0);
     ck_assert_uint_eq(shown(STRANGER)->cport, CPORT + SEED);
 }
-END_TEST
 
-START_TEST(a_sender_with_the_id_of_a_placeholder_is_no_member)
+TEST(a_sender_with_the_id_of_a_placeholder_is_no_member)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
 
@@ -47,9 +46,8 @@ START_TEST(a_sender_with_the_id_of_a_placeholder_is_no_member)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 0);
     ck_assert(!is_up(l));
 }
-END_TEST
 
-START_TEST(a_probe_cannot_introduce_a_member)
+TEST(a_probe_cannot_introduce_a_member)
 {
     start_with(0);
     memset(peers[STRANGER].id.hex, '0', HS_ID_LEN);
@@ -58,9 +56,8 @@ START_TEST(a_probe_cannot_introduce_a_member)
     mesh_frame(peers[STRANGER].in, 0);
     ck_assert_uint_eq(view()->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(a_sender_with_an_invalid_id_gets_no_heartbeat_reply)
+TEST(a_sender_with_an_invalid_id_gets_no_heartbeat_reply)
 {
     start_with(0);
     peers[STRANGER].id.hex[0] = '!';
@@ -68,9 +65,8 @@ START_TEST(a_sender_with_an_invalid_id_gets_no_heartbeat_reply)
     mesh_frame(peers[STRANGER].in, HS_MESH_WANTS_REPLY);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
 }
-END_TEST
 
-START_TEST(a_monitor_gets_a_reply_only_to_an_anonymous_ping)
+TEST(a_monitor_gets_a_reply_only_to_an_anonymous_ping, .loops = 2)
 {
     bool is_anonymous = _i == 1;
 
@@ -81,9 +77,8 @@ START_TEST(a_monitor_gets_a_reply_only_to_an_anonymous_ping)
     hello(connects(STRANGER), HS_MSG_PING);
     ck_assert_uint_eq(peers[STRANGER].got[HS_MSG_PONG], is_anonymous);
 }
-END_TEST
 
-START_TEST(a_node_without_the_mesh_joins_by_a_handshake)
+TEST(a_node_without_the_mesh_joins_by_a_handshake)
 {
     start_with(1);
     make_cluster_node(PEER, NAME, HS_MESH_NONE);
@@ -91,9 +86,8 @@ START_TEST(a_node_without_the_mesh_joins_by_a_handshake)
     run(BEAT_MS);
     ck_assert_int_eq(shown(PEER)->mesh, HS_TOPO_FULL_MESH);
 }
-END_TEST
 
-START_TEST(the_mesh_type_with_a_full_header_is_an_unknown_type)
+TEST(the_mesh_type_with_a_full_header_is_an_unknown_type)
 {
     start_with(1);
     uint64_t pongs_n = view()->received[HS_MSG_PONG];
@@ -104,9 +98,8 @@ START_TEST(the_mesh_type_with_a_full_header_is_an_unknown_type)
     ck_assert_uint_eq(COUNTER(unknown_type), 1);
     ck_assert_uint_eq(view()->received[HS_MSG_PONG], pongs_n);
 }
-END_TEST
 
-START_TEST(a_member_that_is_no_neighbour_gets_neither_the_table_nor_the_bans)
+TEST(a_member_that_is_no_neighbour_gets_neither_the_table_nor_the_bans)
 {
     static const uint8_t buckets[4 * HS_MESH_BUCKETS];
 
@@ -123,10 +116,9 @@ START_TEST(a_member_that_is_no_neighbour_gets_neither_the_table_nor_the_bans)
     ck_assert_uint_eq(peers[PEER].got_items[HS_ITEM_MEMBER], 0);
     ck_assert_uint_eq(peers[PEER].got_items[HS_ITEM_FORGET], 0);
 }
-END_TEST
 
 /* A stub's version is not the member's own, so it cannot show that the member is the same. */
-START_TEST(after_a_ban_a_stub_returns_but_the_forgotten_record_does_not)
+TEST(after_a_ban_a_stub_returns_but_the_forgotten_record_does_not)
 {
     s.conf.blacklist_ttl_s = 1;
     start_with(PEER);
@@ -138,9 +130,8 @@ START_TEST(after_a_ban_a_stub_returns_but_the_forgotten_record_does_not)
     record_arrives(PEER);
     ck_assert(is_listed(PEER));
 }
-END_TEST
 
-START_TEST(a_record_without_an_address_takes_the_far_end_of_its_own_link_only)
+TEST(a_record_without_an_address_takes_the_far_end_of_its_own_link_only)
 {
     silence(PEER, PEER);
     start_with(0);
@@ -159,9 +150,8 @@ START_TEST(a_record_without_an_address_takes_the_far_end_of_its_own_link_only)
     mesh_frame(peers[PEER].out, 0);
     ck_assert_str_eq(shown(PEER)->ip, "10.0.0.77");
 }
-END_TEST
 
-START_TEST(a_record_with_the_status_alive_adds_a_member_whatever_its_down_time)
+TEST(a_record_with_the_status_alive_adds_a_member_whatever_its_down_time)
 {
     start_with(1);
     add_record(PEER);
@@ -169,25 +159,5 @@ START_TEST(a_record_with_the_status_alive_adds_a_member_whatever_its_down_time)
     mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(state_of(PEER), HS_MEMBER_OK);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_recv_mesh_fleet");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, items_about_a_placeholder_are_ignored);
-    tcase_add_test(t, a_sender_with_the_id_of_a_placeholder_is_no_member);
-    tcase_add_test(t, a_probe_cannot_introduce_a_member);
-    tcase_add_test(t, a_sender_with_an_invalid_id_gets_no_heartbeat_reply);
-    tcase_add_loop_test(t, a_monitor_gets_a_reply_only_to_an_anonymous_ping, 0, 2);
-    tcase_add_test(t, a_node_without_the_mesh_joins_by_a_handshake);
-    tcase_add_test(t, the_mesh_type_with_a_full_header_is_an_unknown_type);
-    tcase_add_test(t, a_member_that_is_no_neighbour_gets_neither_the_table_nor_the_bans);
-    tcase_add_test(t, after_a_ban_a_stub_returns_but_the_forgotten_record_does_not);
-    tcase_add_test(t, a_record_without_an_address_takes_the_far_end_of_its_own_link_only);
-    tcase_add_test(t, a_record_with_the_status_alive_adds_a_member_whatever_its_down_time);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

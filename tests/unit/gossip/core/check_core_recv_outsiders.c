@@ -25,7 +25,7 @@ static void arrives(uint16_t type, const struct hs_hdr *h, bool is_monitor)
     solo_frame(&s, l, HS_HDR_LEN);
 }
 
-START_TEST(a_meet_is_taken_only_from_a_node_in_the_same_mode)
+TEST(a_meet_is_taken_only_from_a_node_in_the_same_mode, .loops = 4)
 {
     struct hs_hdr h = solo_hdr(5);
     bool ours = (_i & 1) != 0, theirs = (_i & 2) != 0;
@@ -36,9 +36,8 @@ START_TEST(a_meet_is_taken_only_from_a_node_in_the_same_mode)
     ck_assert_uint_eq(s.core->nodes_n, ours == theirs ? 2 : 1);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), ours == theirs);
 }
-END_TEST
 
-START_TEST(an_anonymous_ping_learns_the_mode_and_is_no_stranger)
+TEST(an_anonymous_ping_learns_the_mode_and_is_no_stranger, .loops = 2)
 {
     struct hs_hdr h = solo_hdr(5);
 
@@ -52,9 +51,8 @@ START_TEST(an_anonymous_ping_learns_the_mode_and_is_no_stranger)
     arrives(HS_MSG_MEET, &h, !_i);
     ck_assert_uint_eq(s.core->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(a_node_gossiped_by_name_is_added_at_the_address_it_connects_from)
+TEST(a_node_gossiped_by_name_is_added_at_the_address_it_connects_from)
 {
     struct hs_link member = solo_members(&s);
     struct hs_hdr h = solo_hdr(1), named = solo_hdr(9);
@@ -76,7 +74,6 @@ START_TEST(a_node_gossiped_by_name_is_added_at_the_address_it_connects_from)
     ck_assert_str_eq((const char *)cache_of(s.core, ix) + HS_G_IP, "127.0.0.9");
     ck_assert_uint_eq(hs_get16(cache_of(s.core, ix) + HS_G_CPORT), 17009);
 }
-END_TEST
 
 /* How many nodes the PONG to node 1 names. */
 static uint32_t named_to_first(void)
@@ -87,7 +84,7 @@ static uint32_t named_to_first(void)
     return solo_msg(&s, HS_MSG_PONG, 0).gossip_n;
 }
 
-START_TEST(a_watch_only_member_gossips_only_about_nodes_that_link_to_it)
+TEST(a_watch_only_member_gossips_only_about_nodes_that_link_to_it, .loops = 2)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(2);
@@ -100,18 +97,5 @@ START_TEST(a_watch_only_member_gossips_only_about_nodes_that_link_to_it)
     arrives(HS_MSG_PING, &h, false);
     ck_assert_uint_eq(named_to_first(), 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_outsiders");
-    TCase *tc = tcase_create("outsiders");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, a_meet_is_taken_only_from_a_node_in_the_same_mode, 0, 4);
-    tcase_add_loop_test(tc, an_anonymous_ping_learns_the_mode_and_is_no_stranger, 0, 2);
-    tcase_add_test(tc, a_node_gossiped_by_name_is_added_at_the_address_it_connects_from);
-    tcase_add_loop_test(tc, a_watch_only_member_gossips_only_about_nodes_that_link_to_it, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -15,7 +15,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(a_takeover_is_announced_once)
+TEST(a_takeover_is_announced_once)
 {
     solo_start(&s, solo_replica());
     solo_connect(&s, 2);
@@ -25,9 +25,8 @@ START_TEST(a_takeover_is_announced_once)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 1);
 }
-END_TEST
 
-START_TEST(an_announcement_waits_until_the_header_says_it)
+TEST(an_announcement_waits_until_the_header_says_it)
 {
     static const uint8_t none[HS_ID_LEN];
     uint64_t won;
@@ -45,9 +44,8 @@ START_TEST(an_announcement_waits_until_the_header_says_it)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 1);
     ck_assert_mem_eq(solo_msg(&s, HS_MSG_PONG, 0).frame + HS_OFF_SLAVEOF, none, HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(whom_we_follow_is_announced_once)
+TEST(whom_we_follow_is_announced_once)
 {
     solo_start(&s, solo_topo(3));
     solo_connect(&s, 1);
@@ -63,9 +61,8 @@ START_TEST(whom_we_follow_is_announced_once)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 0);
 }
-END_TEST
 
-START_TEST(nothing_is_announced_again_with_the_next_save)
+TEST(nothing_is_announced_again_with_the_next_save)
 {
     struct hs_cmd save = {.type = HS_CMD_SAVECONFIG, .token = 1};
 
@@ -77,18 +74,5 @@ START_TEST(nothing_is_announced_again_with_the_next_save)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/saves");
-    TCase *tc = tcase_create("saves");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_takeover_is_announced_once);
-    tcase_add_test(tc, an_announcement_waits_until_the_header_says_it);
-    tcase_add_test(tc, whom_we_follow_is_announced_once);
-    tcase_add_test(tc, nothing_is_announced_again_with_the_next_save);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

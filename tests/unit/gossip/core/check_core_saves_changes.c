@@ -63,7 +63,7 @@ static void say_hello(void)
     }
 }
 
-START_TEST(our_own_address_is_saved_when_it_is_learned)
+TEST(our_own_address_is_saved_when_it_is_learned)
 {
     uint8_t slots[HS_SLOTS_BYTES];
 
@@ -75,9 +75,8 @@ START_TEST(our_own_address_is_saved_when_it_is_learned)
     ck_assert_str_eq((char *)cache_of(s.core, SELF) + HS_G_IP, "127.0.0.1");
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
-START_TEST(the_role_of_another_is_saved)
+TEST(the_role_of_another_is_saved)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
     struct hs_node_id master = solo_id(20); /* whom we do not know */
@@ -90,9 +89,8 @@ START_TEST(the_role_of_another_is_saved)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
     ck_assert(has_flag(s.core, REPLICA, HS_NODE_SLAVE));
 }
-END_TEST
 
-START_TEST(a_slot_that_moves_is_saved)
+TEST(a_slot_that_moves_is_saved)
 {
     uint8_t slots[HS_SLOTS_BYTES];
 
@@ -106,9 +104,8 @@ START_TEST(a_slot_that_moves_is_saved)
     ck_assert_uint_eq(s.core->slots.owner[2], VOTER);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
-START_TEST(a_lost_connection_and_a_flag_show_in_the_next_view)
+TEST(a_lost_connection_and_a_flag_show_in_the_next_view)
 {
     start();
     struct hs_link to = solo_connect(&s, VOTER);
@@ -119,7 +116,6 @@ START_TEST(a_lost_connection_and_a_flag_show_in_the_next_view)
     core_node_flags(s.core, OTHER, HS_NODE_NOFAILOVER, 0);
     ck_assert_uint_ne(hs_core_version(s.core), version);
 }
-END_TEST
 
 static void is_open_to(const struct hs_topo *t, struct hs_topo_open o, uint16_t slot, uint16_t ix)
 {
@@ -127,7 +123,7 @@ static void is_open_to(const struct hs_topo *t, struct hs_topo_open o, uint16_t 
     ck_assert_mem_eq(t->nodes[o.node].id.hex, solo_id(ix).hex, HS_ID_LEN);
 }
 
-START_TEST(an_open_slot_shows_its_other_end)
+TEST(an_open_slot_shows_its_other_end)
 {
     start();
     core_set_importing(s.core, 2, OTHER);
@@ -144,9 +140,8 @@ START_TEST(an_open_slot_shows_its_other_end)
     is_open_to(t, t->migrating[0], 3, OTHER);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(slots_of_suspected_and_of_failed_masters_are_told_apart)
+TEST(slots_of_suspected_and_of_failed_masters_are_told_apart)
 {
     start();
     core_node_flags(s.core, VOTER, HS_NODE_PFAIL, 0);
@@ -157,10 +152,9 @@ START_TEST(slots_of_suspected_and_of_failed_masters_are_told_apart)
     ck_assert_uint_eq(t->slots_ok, cold_of(s.core, SELF)->slots_n);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* Nothing settles that before their epochs differ, so the next view tells of it. */
-START_TEST(two_owners_of_a_slot_with_one_epoch_show_in_the_next_view)
+TEST(two_owners_of_a_slot_with_one_epoch_show_in_the_next_view)
 {
     uint8_t slots[HS_SLOTS_BYTES];
 
@@ -174,9 +168,8 @@ START_TEST(two_owners_of_a_slot_with_one_epoch_show_in_the_next_view)
     ck_assert_uint_eq(s.core->slots.owner[2], OTHER);
     ck_assert_uint_ne(hs_core_version(s.core), version);
 }
-END_TEST
 
-START_TEST(what_was_reported_of_a_node_goes_with_it)
+TEST(what_was_reported_of_a_node_goes_with_it)
 {
     start();
     core_report_add(s.core, OTHER, VOTER);
@@ -187,9 +180,8 @@ START_TEST(what_was_reported_of_a_node_goes_with_it)
     core_report_add(s.core, REPLICA, VOTER);
     ck_assert_uint_eq(s.core->hot[REPLICA].row, row); /* it was free again */
 }
-END_TEST
 
-START_TEST(gossip_tells_since_when_a_ping_waits)
+TEST(gossip_tells_since_when_a_ping_waits)
 {
     uint8_t slots[HS_SLOTS_BYTES];
 
@@ -203,9 +195,8 @@ START_TEST(gossip_tells_since_when_a_ping_waits)
     int64_t sent_ms = s.core->hot[VOTER].ping_sent + s.now.wall.ms - s.now.mono.ms;
     ck_assert_int_eq(hs_get32(cache_of(s.core, VOTER) + HS_G_PING_SENT), sent_ms / 1000);
 }
-END_TEST
 
-START_TEST(a_header_says_whether_the_cluster_is_ok_and_no_more_than_it_should)
+TEST(a_header_says_whether_the_cluster_is_ok_and_no_more_than_it_should)
 {
     const struct hs_publish p = {.channel = (const uint8_t *)"c",
                                  .message = (const uint8_t *)"m",
@@ -228,9 +219,8 @@ START_TEST(a_header_says_whether_the_cluster_is_ok_and_no_more_than_it_should)
     solo_command(&s, cmd);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PUBLISH, 0).frame[HS_OFF_STATE], 1);
 }
-END_TEST
 
-START_TEST(a_replica_of_nobody_gets_no_vote)
+TEST(a_replica_of_nobody_gets_no_vote)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
 
@@ -243,25 +233,5 @@ START_TEST(a_replica_of_nobody_gets_no_vote)
     ck_assert_uint_eq(s.core->vote.pending_n, 0);
     ck_assert_uint_eq(s.core->vote.last_epoch, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/saves_changes");
-    TCase *tc = tcase_create("saves_changes");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, our_own_address_is_saved_when_it_is_learned);
-    tcase_add_test(tc, the_role_of_another_is_saved);
-    tcase_add_test(tc, a_slot_that_moves_is_saved);
-    tcase_add_test(tc, a_lost_connection_and_a_flag_show_in_the_next_view);
-    tcase_add_test(tc, an_open_slot_shows_its_other_end);
-    tcase_add_test(tc, slots_of_suspected_and_of_failed_masters_are_told_apart);
-    tcase_add_test(tc, two_owners_of_a_slot_with_one_epoch_show_in_the_next_view);
-    tcase_add_test(tc, what_was_reported_of_a_node_goes_with_it);
-    tcase_add_test(tc, gossip_tells_since_when_a_ping_waits);
-    tcase_add_test(tc, a_header_says_whether_the_cluster_is_ok_and_no_more_than_it_should);
-    tcase_add_test(tc, a_replica_of_nobody_gets_no_vote);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

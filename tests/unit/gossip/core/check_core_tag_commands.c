@@ -20,7 +20,7 @@ static void drain(void)
     command((struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = true});
 }
 
-START_TEST(tags_that_do_not_fit_are_refused_and_change_nothing)
+TEST(tags_that_do_not_fit_are_refused_and_change_nothing)
 {
     char tags[HS_TAGS_SIZE];
 
@@ -32,9 +32,8 @@ START_TEST(tags_that_do_not_fit_are_refused_and_change_nothing)
     ck_assert_int_eq(s.acts.v[0].reply.number, HS_TAGS_TOO_LARGE);
     ck_assert_str_eq(hs_topo_tags(shown(SELF)), "a=1\n");
 }
-END_TEST
 
-START_TEST(setting_the_same_tags_again_succeeds_without_a_new_record)
+TEST(setting_the_same_tags_again_succeeds_without_a_new_record)
 {
     set_tags("a=1\n");
     run(BEAT_MS);
@@ -45,9 +44,8 @@ START_TEST(setting_the_same_tags_again_succeeds_without_a_new_record)
     ck_assert_uint_eq(script.replies[HS_CMD_OK], 2);
     ck_assert_uint_eq(peers[SELF].version, version);
 }
-END_TEST
 
-START_TEST(a_change_is_refused_while_too_many_replies_wait_for_the_disk)
+TEST(a_change_is_refused_while_too_many_replies_wait_for_the_disk)
 {
     for (int i = 0; i < SAVECONFIGS_MAX; i++)
         command((struct hs_cmd){.type = HS_CMD_SAVECONFIG});
@@ -57,9 +55,8 @@ START_TEST(a_change_is_refused_while_too_many_replies_wait_for_the_disk)
     ck_assert_str_eq(hs_topo_tags(shown(SELF)), "");
     ck_assert(!shown(SELF)->is_drained);
 }
-END_TEST
 
-START_TEST(a_drain_takes_effect_at_once_and_replies_after_the_save)
+TEST(a_drain_takes_effect_at_once_and_replies_after_the_save)
 {
     drain();
     ck_assert(shown(SELF)->is_drained);
@@ -67,9 +64,8 @@ START_TEST(a_drain_takes_effect_at_once_and_replies_after_the_save)
     run(0);
     ck_assert_uint_eq(script.replies[HS_CMD_OK], 1);
 }
-END_TEST
 
-START_TEST(a_failed_save_answers_each_waiting_command_once_and_keeps_the_drain)
+TEST(a_failed_save_answers_each_waiting_command_once_and_keeps_the_drain)
 {
     set_tags("a=1\n");
     drain();
@@ -79,9 +75,8 @@ START_TEST(a_failed_save_answers_each_waiting_command_once_and_keeps_the_drain)
     step((struct hs_event){.type = HS_EV_SAVED, .saved_seq = s.core->saves.seq});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
 }
-END_TEST
 
-START_TEST(a_record_with_a_summary_has_an_empty_list_first)
+TEST(a_record_with_a_summary_has_an_empty_list_first)
 {
     struct hs_offer offer = {0};
 
@@ -96,20 +91,5 @@ START_TEST(a_record_with_a_summary_has_an_empty_list_first)
     ck_assert_str_eq(list, "");
     ck_assert_str_eq(list + strlen(list) + 1, offer.services);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tag_commands");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, tags_that_do_not_fit_are_refused_and_change_nothing);
-    tcase_add_test(t, setting_the_same_tags_again_succeeds_without_a_new_record);
-    tcase_add_test(t, a_change_is_refused_while_too_many_replies_wait_for_the_disk);
-    tcase_add_test(t, a_drain_takes_effect_at_once_and_replies_after_the_save);
-    tcase_add_test(t, a_failed_save_answers_each_waiting_command_once_and_keeps_the_drain);
-    tcase_add_test(t, a_record_with_a_summary_has_an_empty_list_first);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -53,7 +53,7 @@ static const uint8_t *header(void)
     return solo_msg(&s, HS_MSG_PONG, 0).frame;
 }
 
-START_TEST(a_slot_we_give_up_leaves_our_header)
+TEST(a_slot_we_give_up_leaves_our_header)
 {
     struct hs_slot_range range = {0, 0};
     struct hs_cmd cmd = {.type = HS_CMD_DELSLOTS, .slots.ranges = &range, .slots.ranges_n = 1};
@@ -64,9 +64,8 @@ START_TEST(a_slot_we_give_up_leaves_our_header)
     solo_saved(&s);
     ck_assert_uint_eq(header()[HS_OFF_SLOTS], 0);
 }
-END_TEST
 
-START_TEST(our_masters_epoch_is_in_our_header)
+TEST(our_masters_epoch_is_in_our_header)
 {
     struct hs_topo *boot = solo_shards(VOTER);
     struct hs_hdr h = solo_hdr(VOTER);
@@ -82,9 +81,8 @@ START_TEST(our_masters_epoch_is_in_our_header)
     solo_saved(&s);
     ck_assert_uint_eq(hs_get64(header() + HS_OFF_CONFIG_EPOCH), 9);
 }
-END_TEST
 
-START_TEST(a_reset_leaves_no_mark_and_is_durable_before_it_is_over)
+TEST(a_reset_leaves_no_mark_and_is_durable_before_it_is_over)
 {
     struct hs_cmd cmd = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(20)};
 
@@ -98,7 +96,6 @@ START_TEST(a_reset_leaves_no_mark_and_is_durable_before_it_is_over)
     ck_assert_uint_gt(s.core->saves.sync_seq, before);
     ck_assert_uint_eq(s.core->saves.sync_seq, s.core->saves.seq);
 }
-END_TEST
 
 /* True if a view made now would differ from one made at that version. */
 static bool is_newer(uint64_t version)
@@ -106,7 +103,7 @@ static bool is_newer(uint64_t version)
     return hs_core_version(s.core) != version;
 }
 
-START_TEST(an_epoch_that_was_heard_shows_in_the_next_view)
+TEST(an_epoch_that_was_heard_shows_in_the_next_view)
 {
     struct hs_hdr h = solo_hdr(OTHER);
 
@@ -122,9 +119,8 @@ START_TEST(an_epoch_that_was_heard_shows_in_the_next_view)
     ck_assert_uint_eq(t->current_epoch, 9);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_connection_of_theirs_that_ends_shows_in_the_next_view)
+TEST(a_connection_of_theirs_that_ends_shows_in_the_next_view)
 {
     start_as_master();
     header();
@@ -138,10 +134,9 @@ START_TEST(a_connection_of_theirs_that_ends_shows_in_the_next_view)
     core_close_inbound(s.core, OTHER);
     ck_assert(is_newer(version));
 }
-END_TEST
 
 /* Thousands of peers write for the first time, one after the other. */
-START_TEST(a_new_connection_of_theirs_is_in_the_next_view_and_asks_for_none)
+TEST(a_new_connection_of_theirs_is_in_the_next_view_and_asks_for_none)
 {
     start_as_master();
     header();
@@ -154,9 +149,8 @@ START_TEST(a_new_connection_of_theirs_is_in_the_next_view_and_asks_for_none)
     ck_assert_int_ne(t->nodes[OTHER].link_from_ms, 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(messages_are_counted_in_views_until_they_are_reset)
+TEST(messages_are_counted_in_views_until_they_are_reset)
 {
     start_as_master();
     header();
@@ -173,9 +167,8 @@ START_TEST(messages_are_counted_in_views_until_they_are_reset)
     ck_assert_uint_eq(t->received[HS_MSG_PING], 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_verdict_that_ends_is_saved)
+TEST(a_verdict_that_ends_is_saved)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
     struct hs_node_id master = solo_id(VOTER);
@@ -191,9 +184,8 @@ START_TEST(a_verdict_that_ends_is_saved)
     ck_assert(!has_flag(s.core, REPLICA, HS_NODE_FAIL));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
-START_TEST(a_shorter_node_timeout_holds_for_pings_that_wait)
+TEST(a_shorter_node_timeout_holds_for_pings_that_wait)
 {
     start_as_master();
     solo_connect(&s, OTHER);
@@ -207,10 +199,9 @@ START_TEST(a_shorter_node_timeout_holds_for_pings_that_wait)
                      HS_CMD_OK);
     ck_assert_uint_ne(s.core->wheel.places[OTHER].slot, slot);
 }
-END_TEST
 
 /* What we would say of ourselves may be taken back by a crash until it is saved. */
-START_TEST(while_something_is_saved_updates_are_about_others)
+TEST(while_something_is_saved_updates_are_about_others)
 {
     start_as_master();
     solo_connect(&s, REPLICA);
@@ -226,10 +217,9 @@ START_TEST(while_something_is_saved_updates_are_about_others)
     core_send_update(s.core, REPLICA, SELF);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_UPDATE), 1);
 }
-END_TEST
 
 /* By place, so that a slot's mark is not taken for another's. */
-START_TEST(a_slot_that_is_claimed_again_is_no_longer_abandoned_and_others_are)
+TEST(a_slot_that_is_claimed_again_is_no_longer_abandoned_and_others_are)
 {
     start_as_master();
     for (uint32_t slot = 70; slot < 90; slot++) {
@@ -240,25 +230,5 @@ START_TEST(a_slot_that_is_claimed_again_is_no_longer_abandoned_and_others_are)
     for (uint32_t slot = 70; slot < 90; slot++)
         ck_assert_int_eq(hs_slot_test(s.core->slots.abandoned, slot), slot != 77);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/view_changes");
-    TCase *tc = tcase_create("view_changes");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_slot_we_give_up_leaves_our_header);
-    tcase_add_test(tc, our_masters_epoch_is_in_our_header);
-    tcase_add_test(tc, a_reset_leaves_no_mark_and_is_durable_before_it_is_over);
-    tcase_add_test(tc, an_epoch_that_was_heard_shows_in_the_next_view);
-    tcase_add_test(tc, a_connection_of_theirs_that_ends_shows_in_the_next_view);
-    tcase_add_test(tc, a_new_connection_of_theirs_is_in_the_next_view_and_asks_for_none);
-    tcase_add_test(tc, messages_are_counted_in_views_until_they_are_reset);
-    tcase_add_test(tc, a_verdict_that_ends_is_saved);
-    tcase_add_test(tc, a_shorter_node_timeout_holds_for_pings_that_wait);
-    tcase_add_test(tc, while_something_is_saved_updates_are_about_others);
-    tcase_add_test(tc, a_slot_that_is_claimed_again_is_no_longer_abandoned_and_others_are);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

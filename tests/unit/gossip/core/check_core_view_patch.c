@@ -27,7 +27,7 @@ static void tear_down(void)
     stop();
 }
 
-START_TEST(a_fleet_has_no_patches_once_it_knows_slots)
+TEST(a_fleet_has_no_patches_once_it_knows_slots)
 {
     peers[2].has_slot = true;
     start_with(1);
@@ -35,17 +35,15 @@ START_TEST(a_fleet_has_no_patches_once_it_knows_slots)
     record_arrives(2);
     ck_assert(!hs_core_has_places(s.core));
 }
-END_TEST
 
-START_TEST(a_cluster_has_no_patches)
+TEST(a_cluster_has_no_patches)
 {
     prepare_cluster(NAME, HS_MESH_SPARSE);
     start_with(0);
     ck_assert(!hs_core_has_places(s.core));
 }
-END_TEST
 
-START_TEST(a_member_that_came_and_went_between_two_snapshots_changes_no_place)
+TEST(a_member_that_came_and_went_between_two_snapshots_changes_no_place)
 {
     start_with(1);
     take_snapshot(4, ROOMY);
@@ -56,9 +54,8 @@ START_TEST(a_member_that_came_and_went_between_two_snapshots_changes_no_place)
     ck_assert_uint_eq(placed->changed_n, 1); /* every patch has the local node */
     ck_assert_uint_eq(placed->changed[0], 0);
 }
-END_TEST
 
-START_TEST(a_patch_fails_without_room_for_a_new_member)
+TEST(a_patch_fails_without_room_for_a_new_member)
 {
     start_with(1);
     take_snapshot(3, ROOMY);
@@ -67,17 +64,15 @@ START_TEST(a_patch_fails_without_room_for_a_new_member)
     record_arrives(3);
     ck_assert(!patch());
 }
-END_TEST
 
-START_TEST(a_patch_fails_without_room_for_the_longest_texts)
+TEST(a_patch_fails_without_room_for_the_longest_texts)
 {
     start_with(1);
     take_snapshot(2, HS_TOPO_NODE_TEXTS_MAX - 1);
     ck_assert(!patch());
 }
-END_TEST
 
-START_TEST(a_patch_fails_after_every_member_was_marked_as_changed)
+TEST(a_patch_fails_after_every_member_was_marked_as_changed)
 {
     start_with(1);
     take_snapshot(2, ROOMY);
@@ -86,9 +81,8 @@ START_TEST(a_patch_fails_after_every_member_was_marked_as_changed)
                             .definitions.message = &(struct hs_definitions_message){0}});
     ck_assert(!patch());
 }
-END_TEST
 
-START_TEST(a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to)
+TEST(a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to)
 {
     enum { REPLICA = 2, REMOVED, MASTER };
 
@@ -103,21 +97,5 @@ START_TEST(a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to)
     ck_assert_uint_eq(placed->nodes[hs_topo_find(placed, &peers[REPLICA].id)].master,
                       hs_topo_find(placed, &peers[MASTER].id));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_view_patch");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, tear_down);
-    tcase_add_test(t, a_fleet_has_no_patches_once_it_knows_slots);
-    tcase_add_test(t, a_cluster_has_no_patches);
-    tcase_add_test(t, a_member_that_came_and_went_between_two_snapshots_changes_no_place);
-    tcase_add_test(t, a_patch_fails_without_room_for_a_new_member);
-    tcase_add_test(t, a_patch_fails_without_room_for_the_longest_texts);
-    tcase_add_test(t, a_patch_fails_after_every_member_was_marked_as_changed);
-    tcase_add_test(t, a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = tear_down);

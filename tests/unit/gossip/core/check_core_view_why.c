@@ -42,7 +42,7 @@ static uint32_t accusers(uint16_t of, struct hs_accuser *out, uint32_t max)
     return hs_core_accusers(s.core, &id, s.now, out, max);
 }
 
-START_TEST(an_accuser_is_told_with_when_it_began_and_when_it_said_so_last)
+TEST(an_accuser_is_told_with_when_it_began_and_when_it_said_so_last)
 {
     struct hs_accuser a[2];
     int64_t from = s.now.wall.ms;
@@ -61,9 +61,8 @@ START_TEST(an_accuser_is_told_with_when_it_began_and_when_it_said_so_last)
     pass(1500);
     ck_assert_uint_eq(accusers(4, a, 2), 0); /* nobody repeated it */
 }
-END_TEST
 
-START_TEST(who_accuses_again_after_a_pause_begins_anew)
+TEST(who_accuses_again_after_a_pause_begins_anew)
 {
     struct hs_accuser a[1];
 
@@ -75,9 +74,8 @@ START_TEST(who_accuses_again_after_a_pause_begins_anew)
     ck_assert_uint_eq(accusers(4, a, 1), 1);
     ck_assert_int_eq(a[0].since_ms, s.now.wall.ms);
 }
-END_TEST
 
-START_TEST(more_accusers_than_asked_for_are_still_counted)
+TEST(more_accusers_than_asked_for_are_still_counted)
 {
     struct hs_accuser a[1];
 
@@ -88,10 +86,9 @@ START_TEST(more_accusers_than_asked_for_are_still_counted)
     ck_assert_uint_eq(accusers(3, a, 1), 0);
     ck_assert_uint_eq(accusers(9, a, 1), 0); /* no such node */
 }
-END_TEST
 
 /* Accused for a day, the seconds have come round: it is "long ago", not "now". */
-START_TEST(an_accusation_of_a_day_is_long_ago)
+TEST(an_accusation_of_a_day_is_long_ago)
 {
     struct hs_accuser a[1];
 
@@ -104,9 +101,8 @@ START_TEST(an_accusation_of_a_day_is_long_ago)
     ck_assert_uint_eq(accusers(4, a, 1), 1);
     ck_assert_int_eq(a[0].since_ms, 0);
 }
-END_TEST
 
-START_TEST(an_answers_time_is_measured_and_smoothed)
+TEST(an_answers_time_is_measured_and_smoothed)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -134,9 +130,8 @@ START_TEST(an_answers_time_is_measured_and_smoothed)
     ck_assert_uint_eq(t->nodes[1].rtt_ms, 8);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(what_was_heard_is_told_per_direction)
+TEST(what_was_heard_is_told_per_direction)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -156,10 +151,9 @@ START_TEST(what_was_heard_is_told_per_direction)
     ck_assert_int_eq(t->nodes[1].heard_to_ms, s.now.wall.ms);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* The clocks are read one after the other, in whole milliseconds. */
-START_TEST(a_moment_does_not_move_unless_the_clock_jumps)
+TEST(a_moment_does_not_move_unless_the_clock_jumps)
 {
     solo_start(&s, voters());
     solo_connect(&s, 1);
@@ -181,10 +175,9 @@ START_TEST(a_moment_does_not_move_unless_the_clock_jumps)
     ck_assert_int_eq(t->nodes[1].link_to_ms, shown_ms + 3600000);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* Node 1 owns slot 1 with epoch 5; node 2 claims it with epoch 5, then not. */
-START_TEST(a_claim_of_what_another_has_with_the_same_epoch_is_marked_until_it_ends)
+TEST(a_claim_of_what_another_has_with_the_same_epoch_is_marked_until_it_ends)
 {
     uint8_t both[HS_SLOTS_BYTES] = {0x06}, own[HS_SLOTS_BYTES] = {0x04};
     struct hs_topo *boot = voters();
@@ -208,10 +201,9 @@ START_TEST(a_claim_of_what_another_has_with_the_same_epoch_is_marked_until_it_en
     ck_assert_uint_eq(t->nodes[2].split_with, 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* Whatever ends it, even if the claimer says nothing any more. */
-START_TEST(a_split_is_told_while_it_is_one)
+TEST(a_split_is_told_while_it_is_one, .loops = 5)
 {
     uint8_t both[HS_SLOTS_BYTES] = {0x06}, one[HS_SLOTS_BYTES] = {0x02};
     struct hs_topo *boot = voters();
@@ -249,9 +241,8 @@ START_TEST(a_split_is_told_while_it_is_one)
     ck_assert_uint_eq(t->nodes[2].split_with, _i == 0 ? 1 + 1 : 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_split_ends_when_the_other_owner_is_forgotten)
+TEST(a_split_ends_when_the_other_owner_is_forgotten)
 {
     uint8_t both[HS_SLOTS_BYTES] = {0x06};
     struct hs_topo *boot = voters();
@@ -268,9 +259,8 @@ START_TEST(a_split_ends_when_the_other_owner_is_forgotten)
                      HS_CMD_OK);
     ck_assert_uint_eq(past_of(s.core, 2)->split_with, 0);
 }
-END_TEST
 
-START_TEST(a_stranger_that_talks_is_remembered_and_one_that_asks_to_join_is_not)
+TEST(a_stranger_that_talks_is_remembered_and_one_that_asks_to_join_is_not)
 {
     struct hs_hdr stranger = solo_hdr(9), joiner = solo_hdr(10), member = solo_hdr(1);
 
@@ -291,9 +281,8 @@ START_TEST(a_stranger_that_talks_is_remembered_and_one_that_asks_to_join_is_not)
     ck_assert_uint_eq(t->foreign[0].frames, 2);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(somebody_with_our_own_id_is_a_stranger)
+TEST(somebody_with_our_own_id_is_a_stranger)
 {
     struct hs_hdr h = solo_hdr(0);
 
@@ -304,9 +293,8 @@ START_TEST(somebody_with_our_own_id_is_a_stranger)
     ck_assert(memcmp(t->foreign[0].id.hex, t->nodes[0].id.hex, HS_ID_LEN) == 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(one_stranger_too_many_takes_the_place_of_the_one_silent_longest)
+TEST(one_stranger_too_many_takes_the_place_of_the_one_silent_longest)
 {
     struct hs_hdr h = solo_hdr(9);
 
@@ -323,28 +311,5 @@ START_TEST(one_stranger_too_many_takes_the_place_of_the_one_silent_longest)
     for (uint32_t i = 0; i < s.core->strangers_n; i++)
         ck_assert(memcmp(s.core->strangers[i].id.hex, "00000", 5) != 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/view_why");
-    TCase *tc = tcase_create("told");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, an_accuser_is_told_with_when_it_began_and_when_it_said_so_last);
-    tcase_add_test(tc, who_accuses_again_after_a_pause_begins_anew);
-    tcase_add_test(tc, more_accusers_than_asked_for_are_still_counted);
-    tcase_add_test(tc, an_accusation_of_a_day_is_long_ago);
-    tcase_add_test(tc, an_answers_time_is_measured_and_smoothed);
-    tcase_add_test(tc, what_was_heard_is_told_per_direction);
-    tcase_add_test(tc, a_moment_does_not_move_unless_the_clock_jumps);
-    tcase_add_test(tc, a_claim_of_what_another_has_with_the_same_epoch_is_marked_until_it_ends);
-    tcase_add_loop_test(tc, a_split_is_told_while_it_is_one, 0, 5);
-    tcase_add_test(tc, a_split_ends_when_the_other_owner_is_forgotten);
-    tcase_add_test(tc, a_stranger_that_talks_is_remembered_and_one_that_asks_to_join_is_not);
-    tcase_add_test(tc, somebody_with_our_own_id_is_a_stranger);
-    tcase_add_test(tc, one_stranger_too_many_takes_the_place_of_the_one_silent_longest);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -133,7 +133,6 @@ const struct hs_topo_node *shown(uint32_t i);
 enum hs_member_state state_of(uint32_t i);
 uint32_t notes_of(enum hs_note note); /* in the last step */
 
-#define ROWS(table) ((int)(sizeof(table) / sizeof((table)[0])))
 #define COUNTER(name) (s.core->counters[COUNT_##name])
 
 /* ---- connections and frames (core_scripted_frames.c) ---- */

@@ -27,7 +27,7 @@ static struct hs_out get_kind(enum hs_out_kind kind)
     return out;
 }
 
-START_TEST(a_member_confirms_only_when_its_deliveries_came_back)
+TEST(a_member_confirms_only_when_its_deliveries_came_back, .loops = 2)
 {
     atomic_store(&has_subscribers, true);
     begin(NULL);
@@ -44,9 +44,8 @@ START_TEST(a_member_confirms_only_when_its_deliveries_came_back)
     hs_free(receivers.result);
     end();
 }
-END_TEST
 
-START_TEST(backpressure_holds_an_ask_only_until_its_timeout)
+TEST(backpressure_holds_an_ask_only_until_its_timeout)
 {
     atomic_store(&cluster_is_behind, true);
     begin(NULL);
@@ -57,16 +56,5 @@ START_TEST(backpressure_holds_an_ask_only_until_its_timeout)
     ck_assert_uint_eq(owner->counters[HS_OWNER_ASKS], 0);
     ck_assert_uint_eq(owner->counters[HS_OWNER_ASKS_REFUSED], 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner asks");
-    TCase *t = tcase_create("asks");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_set_timeout(t, 60);
-    tcase_add_loop_test(t, a_member_confirms_only_when_its_deliveries_came_back, 0, 2);
-    tcase_add_test(t, backpressure_holds_an_ask_only_until_its_timeout);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60);

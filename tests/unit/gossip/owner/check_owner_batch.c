@@ -78,7 +78,7 @@ static void let_go(void)
     hs_wake_post(&owner_wake);
 }
 
-START_TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
+TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
 {
     begin(send_one);
     struct hs_request req = publish(MESSAGES_MAX, 10);
@@ -97,9 +97,8 @@ START_TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
     ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 0);
     ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
 }
-END_TEST
 
-START_TEST(a_batch_waits_while_the_cluster_is_behind)
+TEST(a_batch_waits_while_the_cluster_is_behind)
 {
     atomic_store(&cluster_is_behind, true);
     begin(NULL);
@@ -113,9 +112,8 @@ START_TEST(a_batch_waits_while_the_cluster_is_behind)
     end();
     ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 3);
 }
-END_TEST
 
-START_TEST(receivers_are_counted_for_each_message_and_all_are_waited_for)
+TEST(receivers_are_counted_for_each_message_and_all_are_waited_for)
 {
     atomic_store(&has_subscribers, true);
     begin(NULL);
@@ -136,10 +134,9 @@ START_TEST(receivers_are_counted_for_each_message_and_all_are_waited_for)
         ck_assert_uint_eq(receivers[i].n, 10 + i);
     end();
 }
-END_TEST
 
 /* Each time, of what it had been given. */
-START_TEST(a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered)
+TEST(a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered)
 {
     atomic_store(&has_subscribers, true);
     begin(send_one);
@@ -166,9 +163,8 @@ START_TEST(a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered)
     for (int i = 0; i < 3; i++)
         ck_assert_uint_eq(receivers[i].n, 3);
 }
-END_TEST
 
-START_TEST(publishes_wait_until_a_reactor_has_taken_what_it_was_given)
+TEST(publishes_wait_until_a_reactor_has_taken_what_it_was_given)
 {
     begin(send_one);
     struct hs_request first = publish(1, 10), second = first;
@@ -187,9 +183,8 @@ START_TEST(publishes_wait_until_a_reactor_has_taken_what_it_was_given)
     end();
     ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 1);
 }
-END_TEST
 
-START_TEST(publishes_wait_while_more_than_half_of_the_links_are_behind)
+TEST(publishes_wait_while_more_than_half_of_the_links_are_behind)
 {
     static const struct {
         uint32_t links, behind;
@@ -213,9 +208,8 @@ START_TEST(publishes_wait_while_more_than_half_of_the_links_are_behind)
     end();
     ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 2 * 2);
 }
-END_TEST
 
-START_TEST(a_reactor_takes_publishes_until_so_many_entries_wait)
+TEST(a_reactor_takes_publishes_until_so_many_entries_wait)
 {
     enum { BIG = 8192 };
     static struct hs_out slots[BIG];
@@ -233,11 +227,10 @@ START_TEST(a_reactor_takes_publishes_until_so_many_entries_wait)
     ck_assert(owner_port_takes_pubsub(&p));
     owner_port_fini(&p);
 }
-END_TEST
 
 /* The reactor has handed all of it back, and the owner is still in the same turn:
  * there has to be room for everything that is not taken yet. */
-START_TEST(what_has_not_come_back_is_bounded_however_fast_a_reactor_is)
+TEST(what_has_not_come_back_is_bounded_however_fast_a_reactor_is)
 {
     enum { LENT = 64, ROOM = 256 };
     static struct hs_out slots[ROOM];
@@ -262,10 +255,9 @@ START_TEST(what_has_not_come_back_is_bounded_however_fast_a_reactor_is)
     ck_assert(owner_port_push(&p, &out));
     owner_port_fini(&p);
 }
-END_TEST
 
 /* The first message is with a reactor when the owner stops, the second still waits. */
-START_TEST(what_waits_at_the_end_is_answered_with_what_was_delivered_and_what_was_not)
+TEST(what_waits_at_the_end_is_answered_with_what_was_delivered_and_what_was_not)
 {
     atomic_store(&has_subscribers, true);
     begin(send_one);
@@ -285,9 +277,8 @@ START_TEST(what_waits_at_the_end_is_answered_with_what_was_delivered_and_what_wa
     ck_assert_uint_eq(receivers[0].n, 3);
     ck_refused(&req, 1);
 }
-END_TEST
 
-START_TEST(batches_that_wait_at_the_end_are_answered_too)
+TEST(batches_that_wait_at_the_end_are_answered_too)
 {
     static struct hs_request reqs[3];
     begin(send_one);
@@ -307,23 +298,5 @@ START_TEST(batches_that_wait_at_the_end_are_answered_too)
     pthread_join(thread, NULL);
     ck_assert_uint_eq(steps[HS_EV_COMMAND], 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner batch");
-    TCase *t = tcase_create("batch");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_batch_goes_out_in_few_steps_and_has_one_answer);
-    tcase_add_test(t, a_batch_waits_while_the_cluster_is_behind);
-    tcase_add_test(t, receivers_are_counted_for_each_message_and_all_are_waited_for);
-    tcase_add_test(t, a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered);
-    tcase_add_test(t, publishes_wait_until_a_reactor_has_taken_what_it_was_given);
-    tcase_add_test(t, publishes_wait_while_more_than_half_of_the_links_are_behind);
-    tcase_add_test(t, a_reactor_takes_publishes_until_so_many_entries_wait);
-    tcase_add_test(t, what_has_not_come_back_is_bounded_however_fast_a_reactor_is);
-    tcase_add_test(t, what_waits_at_the_end_is_answered_with_what_was_delivered_and_what_was_not);
-    tcase_add_test(t, batches_that_wait_at_the_end_are_answered_too);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

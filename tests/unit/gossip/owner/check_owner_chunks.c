@@ -27,7 +27,7 @@ static struct hs_chunk *fill(uint32_t n)
     return c;
 }
 
-START_TEST(a_taken_chunk_has_room_for_a_step)
+TEST(a_taken_chunk_has_room_for_a_step)
 {
     for (int i = 0; i < 100; i++) {
         struct hs_chunk *c = owner_chunks_take(&pool, STEP);
@@ -39,17 +39,15 @@ START_TEST(a_taken_chunk_has_room_for_a_step)
     }
     ck_assert_uint_le(pool.n, 2);
 }
-END_TEST
 
-START_TEST(small_steps_share_a_chunk)
+TEST(small_steps_share_a_chunk)
 {
     struct hs_chunk *a = fill(10), *b = fill(10);
     ck_assert_ptr_eq(a, b);
     ck_assert_uint_eq(a->used, 32);
 }
-END_TEST
 
-START_TEST(a_chunk_is_not_reused_while_one_entry_is_out)
+TEST(a_chunk_is_not_reused_while_one_entry_is_out)
 {
     struct hs_chunk *a = fill(STEP);
     a->refs++;
@@ -61,10 +59,9 @@ START_TEST(a_chunk_is_not_reused_while_one_entry_is_out)
     ck_assert_ptr_ne(owner_chunks_take(&pool, STEP), NULL);
     ck_assert_ptr_ne(pool.current, a);
 }
-END_TEST
 
 /* The steps of a large cluster may be large, but most of them are not. */
-START_TEST(a_chunk_is_given_up_long_before_it_is_full)
+TEST(a_chunk_is_given_up_long_before_it_is_full)
 {
     owner_chunks_fini(&pool);
     ck_assert(owner_chunks_init(&pool, 4 * OWNER_CHUNK_FILL));
@@ -77,9 +74,8 @@ START_TEST(a_chunk_is_given_up_long_before_it_is_full)
         ck_assert_ptr_eq(fill(100), second);
     ck_assert_ptr_eq(fill(100), first);
 }
-END_TEST
 
-START_TEST(many_half_used_chunks_and_few_full_ones_have_one_bound_in_bytes)
+TEST(many_half_used_chunks_and_few_full_ones_have_one_bound_in_bytes)
 {
     static const uint32_t fills[] = {OWNER_CHUNK_FILL, 4 * OWNER_CHUNK_FILL};
 
@@ -97,9 +93,8 @@ START_TEST(many_half_used_chunks_and_few_full_ones_have_one_bound_in_bytes)
         ck_assert_uint_ge(out, OWNER_CHUNKS_BYTES - 2 * pool.size);
     }
 }
-END_TEST
 
-START_TEST(at_the_bound_there_is_none_until_one_comes_back)
+TEST(at_the_bound_there_is_none_until_one_comes_back)
 {
     struct hs_chunk *last = NULL, *first = fill(STEP);
     uint32_t n = 1;
@@ -118,9 +113,8 @@ START_TEST(at_the_bound_there_is_none_until_one_comes_back)
     ck_assert_ptr_eq(owner_chunks_take(&pool, STEP), first);
     ck_assert_uint_eq(first->used, 0);
 }
-END_TEST
 
-START_TEST(a_full_current_chunk_is_used_again_when_all_of_it_is_back)
+TEST(a_full_current_chunk_is_used_again_when_all_of_it_is_back)
 {
     struct hs_chunk *last = NULL;
     while (owner_chunks_take(&pool, STEP) != NULL)
@@ -129,29 +123,12 @@ START_TEST(a_full_current_chunk_is_used_again_when_all_of_it_is_back)
         owner_chunks_done(&pool, last);
     ck_assert_ptr_eq(owner_chunks_take(&pool, STEP), last);
 }
-END_TEST
 
-START_TEST(a_chunk_that_comes_back_too_often_is_a_bug)
+TEST(a_chunk_that_comes_back_too_often_is_a_bug, .signal = 6)
 {
     struct hs_chunk *c = fill(10);
     owner_chunks_done(&pool, c);
     owner_chunks_done(&pool, c);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_chunks");
-    TCase *t = tcase_create("chunks");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_taken_chunk_has_room_for_a_step);
-    tcase_add_test(t, small_steps_share_a_chunk);
-    tcase_add_test(t, a_chunk_is_not_reused_while_one_entry_is_out);
-    tcase_add_test(t, a_chunk_is_given_up_long_before_it_is_full);
-    tcase_add_test(t, many_half_used_chunks_and_few_full_ones_have_one_bound_in_bytes);
-    tcase_add_test(t, at_the_bound_there_is_none_until_one_comes_back);
-    tcase_add_test(t, a_full_current_chunk_is_used_again_when_all_of_it_is_back);
-    tcase_add_test_raise_signal(t, a_chunk_that_comes_back_too_often_is_a_bug, 6);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

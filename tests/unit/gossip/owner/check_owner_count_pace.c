@@ -11,7 +11,7 @@ static const struct {
 } fleets[] = {{1, 9, 11}, {10, 90, 110}, {1000, 400, 600}, {MEMBERS, 400, 700}};
 
 /* All pollers see the same asks and have the same state, so one pace stands for them all. */
-START_TEST(polling_keeps_to_the_budget)
+TEST(polling_keeps_to_the_budget, .loops = ROWS(fleets))
 {
     static struct count_pace p;
     uint64_t counts_n = 0;
@@ -26,24 +26,12 @@ START_TEST(polling_keeps_to_the_budget)
     ck_assert_uint_ge(counts_n / (RUN_MS / 1000), fleets[_i].rate_min);
     ck_assert_uint_le(counts_n / (RUN_MS / 1000), fleets[_i].rate_max);
 }
-END_TEST
 
-START_TEST(a_few_counts_never_wait)
+TEST(a_few_counts_never_wait)
 {
     static struct count_pace p;
     for (int i = 0; i < 10; i++) {
         ck_assert(count_pace_allows(&p, (hs_mono){1}));
         count_pace_charge(&p, (hs_mono){1}, MEMBERS);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("owner_count_pace");
-    TCase *t = tcase_create("pace");
-    tcase_add_loop_test(t, polling_keeps_to_the_budget, 0, sizeof(fleets) / sizeof(fleets[0]));
-    tcase_add_test(t, a_few_counts_never_wait);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

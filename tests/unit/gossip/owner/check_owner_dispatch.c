@@ -11,7 +11,7 @@ static void send_many(const struct hs_event *ev, struct hs_actions *out)
         add_send(out, 9, 16);
 }
 
-START_TEST(a_link_whose_reactor_takes_nothing_is_closed_once)
+TEST(a_link_whose_reactor_takes_nothing_is_closed_once)
 {
     /* While anything waits the owner takes nothing from this reactor: ticks and
      * other reactors' events are what fills the queue. So it is stepped by hand. */
@@ -34,7 +34,6 @@ START_TEST(a_link_whose_reactor_takes_nothing_is_closed_once)
     } while (owner_port_is_blocked(&owner->ports[0]));
     ck_assert_uint_eq(closes, 1);
 }
-END_TEST
 
 static void dial_on_frame(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -52,7 +51,7 @@ static void dial_on_frame(const struct hs_event *ev, struct hs_actions *out)
     out->bytes_n = 10;
 }
 
-START_TEST(a_dial_carries_address_and_name_and_its_failure_brings_the_name_back)
+TEST(a_dial_carries_address_and_name_and_its_failure_brings_the_name_back)
 {
     begin(dial_on_frame);
     struct hs_in in = frame_in();
@@ -67,9 +66,8 @@ START_TEST(a_dial_carries_address_and_name_and_its_failure_brings_the_name_back)
     wait_for(&steps[HS_EV_DIAL_FAILED], 1);
     end();
 }
-END_TEST
 
-START_TEST(while_entries_wait_for_a_reactor_nothing_is_taken_from_it)
+TEST(while_entries_wait_for_a_reactor_nothing_is_taken_from_it)
 {
     script = send_many;
     struct hs_event ev = {.type = HS_EV_RECV, .recv.link = {7, 3}};
@@ -90,7 +88,6 @@ START_TEST(while_entries_wait_for_a_reactor_nothing_is_taken_from_it)
     }
     end();
 }
-END_TEST
 
 static void fill_then_dial(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -103,7 +100,7 @@ static void fill_then_dial(const struct hs_event *ev, struct hs_actions *out)
         dial_on_frame(ev, out);
 }
 
-START_TEST(a_dial_without_room_fails_and_the_core_hears_of_it)
+TEST(a_dial_without_room_fails_and_the_core_hears_of_it)
 {
     script = fill_then_dial;
     struct hs_event fill = {.type = HS_EV_RECV, .recv.link = {7, 3}},
@@ -126,9 +123,8 @@ START_TEST(a_dial_without_room_fails_and_the_core_hears_of_it)
         give_back(&out);
     end();
 }
-END_TEST
 
-START_TEST(an_accepted_connection_is_sent_to_its_reactor)
+TEST(an_accepted_connection_is_sent_to_its_reactor)
 {
     begin(NULL);
     struct hs_conn_up *up = hs_alloc(sizeof(*up));
@@ -144,7 +140,6 @@ START_TEST(an_accepted_connection_is_sent_to_its_reactor)
     ck_assert_uint_eq(out.adopt.listener, HS_LISTEN_BUS);
     end();
 }
-END_TEST
 
 /* A descriptor that shows whether somebody closed it. */
 static bool is_adopted(const char *peer_ip, const char *local_ip)
@@ -170,7 +165,7 @@ static bool is_adopted(const char *peer_ip, const char *local_ip)
     return adopted;
 }
 
-START_TEST(a_bus_connection_is_adopted_only_from_where_bus_allow_says)
+TEST(a_bus_connection_is_adopted_only_from_where_bus_allow_says)
 {
     static const char *const near[] = {"127.0.0.1",   "::1",        "10.1.2.3", "172.31.0.9",
                                        "192.168.1.1", "100.64.0.1", "fd00::7",  "fe80::1"};
@@ -190,20 +185,5 @@ START_TEST(a_bus_connection_is_adopted_only_from_where_bus_allow_says)
     ck_assert(is_adopted("127.0.0.1", "9.9.9.9") && is_adopted("::1", "9.9.9.9"));
     ck_assert(!is_adopted("8.8.9.8", "9.9.9.9") && !is_adopted("10.1.2.3", "9.9.9.9"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_dispatch");
-    TCase *t = tcase_create("dispatch");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_link_whose_reactor_takes_nothing_is_closed_once);
-    tcase_add_test(t, a_dial_carries_address_and_name_and_its_failure_brings_the_name_back);
-    tcase_add_test(t, while_entries_wait_for_a_reactor_nothing_is_taken_from_it);
-    tcase_add_test(t, a_dial_without_room_fails_and_the_core_hears_of_it);
-    tcase_add_test(t, an_accepted_connection_is_sent_to_its_reactor);
-    tcase_add_test(t, a_bus_connection_is_adopted_only_from_where_bus_allow_says);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

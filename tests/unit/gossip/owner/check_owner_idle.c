@@ -10,7 +10,7 @@ static uint64_t views(void)
     return n;
 }
 
-START_TEST(an_idle_owner_wakes_up_to_refresh_the_snapshot)
+TEST(an_idle_owner_wakes_up_to_refresh_the_snapshot)
 {
     begin(NULL);
     WAIT_UNTIL(atomic_load(&owner_wake.doze.asleep));
@@ -18,7 +18,6 @@ START_TEST(an_idle_owner_wakes_up_to_refresh_the_snapshot)
     WAIT_UNTIL(views() > before);
     end();
 }
-END_TEST
 
 static atomic_int_least64_t deaf_ms = -1; /* at the last tick */
 
@@ -30,7 +29,7 @@ static void note_tick(const struct hs_event *ev, struct hs_actions *out)
 }
 
 /* It slept as long as it might until now. */
-START_TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
+TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
 {
     enum { SLEPT_MS = 1000000 };
     static struct hs_conf conf;
@@ -46,7 +45,6 @@ START_TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
     ck_assert_int_lt(atomic_load(&deaf_ms), SLEPT_MS);
     end();
 }
-END_TEST
 
 static atomic_uint waited_ms;
 
@@ -57,7 +55,7 @@ static void note_frame(const struct hs_event *ev, struct hs_actions *out)
         atomic_store(&waited_ms, ev->recv.waited_ms);
 }
 
-START_TEST(a_batching_owner_reads_news_without_a_post_and_reports_its_age)
+TEST(a_batching_owner_reads_news_without_a_post_and_reports_its_age)
 {
     enum { AGE_MS = 1000000 };
     int64_t now_ms = hs_clock().mono.ms;
@@ -74,16 +72,5 @@ START_TEST(a_batching_owner_reads_news_without_a_post_and_reports_its_age)
     ck_assert_uint_eq(atomic_load(&waited_ms) / AGE_MS, 1);
     end();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner idle");
-    TCase *t = tcase_create("idle");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, an_idle_owner_wakes_up_to_refresh_the_snapshot);
-    tcase_add_test(t, a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of);
-    tcase_add_test(t, a_batching_owner_reads_news_without_a_post_and_reports_its_age);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -13,7 +13,7 @@ static void send_two(const struct hs_event *ev, struct hs_actions *out)
     add_send(out, 2, 50);
 }
 
-START_TEST(a_frame_becomes_a_step_and_its_sends_and_goes_back)
+TEST(a_frame_becomes_a_step_and_its_sends_and_goes_back)
 {
     begin(send_two);
     struct hs_in in = frame_in();
@@ -31,7 +31,6 @@ START_TEST(a_frame_becomes_a_step_and_its_sends_and_goes_back)
     end();
     ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
 }
-END_TEST
 
 enum { OUTLINE_OFF = 16 };
 
@@ -59,7 +58,7 @@ static void give_back_outline(const struct hs_out *out)
 
 /* A gossip cache that messages borrow from is not written again: with all of them out
  * there is no other, and one that comes back is the next. */
-START_TEST(an_outline_keeps_its_cache_as_it_was)
+TEST(an_outline_keeps_its_cache_as_it_was)
 {
     struct hs_out lent[OWNER_CACHES];
 
@@ -93,7 +92,6 @@ START_TEST(an_outline_keeps_its_cache_as_it_was)
     end();
     ck_assert_uint_eq(owner_caches_out(&owner->caches), 0);
 }
-END_TEST
 
 static void send_full(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -110,7 +108,7 @@ static uint64_t published(enum hs_owner_counter counter)
     return value;
 }
 
-START_TEST(without_a_free_chunk_frames_wait_until_one_comes_back)
+TEST(without_a_free_chunk_frames_wait_until_one_comes_back)
 {
     enum { FRAMES = OWNER_CHUNKS_BYTES / STEP_BYTES + 100 };
     static struct hs_out held[FRAMES];
@@ -151,7 +149,6 @@ START_TEST(without_a_free_chunk_frames_wait_until_one_comes_back)
     end();
     ck_assert_uint_ge(owner->counters[HS_OWNER_CHUNK_WAITS], 1);
 }
-END_TEST
 
 static atomic_uint seen_generation;
 
@@ -163,7 +160,7 @@ static void note_frame(const struct hs_event *ev, struct hs_actions *out)
     atomic_store(&seen_generation, ev->recv.parsed->generation);
 }
 
-START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
+TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
 {
     struct hs_in in = frame_in();
 
@@ -177,7 +174,6 @@ START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
     ck_assert_uint_eq(atomic_load(&seen_generation), 7);
     ck_assert_uint_eq(atomic_load(&tables_published), 1);
 }
-END_TEST
 
 /* Two links get the first run, and one of them the second. */
 static void relay_runs(const struct hs_event *ev, struct hs_actions *out)
@@ -190,7 +186,7 @@ static void relay_runs(const struct hs_event *ev, struct hs_actions *out)
     }
 }
 
-START_TEST(links_share_one_copy_of_a_run_of_any_length)
+TEST(links_share_one_copy_of_a_run_of_any_length)
 {
     struct hs_in in = frame_in();
     struct hs_out sent[3];
@@ -211,19 +207,5 @@ START_TEST(links_share_one_copy_of_a_run_of_any_length)
     end();
     ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_turn");
-    TCase *t = tcase_create("turn");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_frame_becomes_a_step_and_its_sends_and_goes_back);
-    tcase_add_test(t, an_outline_keeps_its_cache_as_it_was);
-    tcase_add_test(t, without_a_free_chunk_frames_wait_until_one_comes_back);
-    tcase_add_test(t, a_table_is_published_when_it_is_due_and_results_reach_the_core);
-    tcase_add_test(t, links_share_one_copy_of_a_run_of_any_length);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

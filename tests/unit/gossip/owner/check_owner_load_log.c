@@ -4,7 +4,7 @@
 
 #include "load_log.h"
 
-START_TEST(a_worse_state_is_logged_at_once_and_a_better_state_after_a_minute)
+TEST(a_worse_state_is_logged_at_once_and_a_better_state_after_a_minute)
 {
     static const struct {
         int64_t at;
@@ -19,15 +19,4 @@ START_TEST(a_worse_state_is_logged_at_once_and_a_better_state_after_a_minute)
         owner_load_log(&log, steps[i].state, steps[i].at);
         ck_assert_int_eq(log.logged, steps[i].logged);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("owner_load_log");
-    TCase *t = tcase_create("all");
-
-    tcase_add_test(t, a_worse_state_is_logged_at_once_and_a_better_state_after_a_minute);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
 }

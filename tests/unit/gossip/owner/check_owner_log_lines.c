@@ -17,7 +17,7 @@ static void ck_text(enum hs_note note, const struct owner_note_args *args, const
     ck_assert_str_eq(line, expected);
 }
 
-START_TEST(a_failure_found_here_is_worded_as_reached_quorum)
+TEST(a_failure_found_here_is_worded_as_reached_quorum)
 {
     struct owner_note_args args = {.node = &id_a, .node_name = "east-1", .other_name = ""};
     char line[512];
@@ -25,9 +25,8 @@ START_TEST(a_failure_found_here_is_worded_as_reached_quorum)
     ck_assert_str_eq(line, "Marking node aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa (east-1) as "
                            "failing (quorum reached).");
 }
-END_TEST
 
-START_TEST(a_failure_told_by_another_names_it)
+TEST(a_failure_told_by_another_names_it)
 {
     struct owner_note_args args = {
         .node = &id_a, .node_name = "", .other = &id_b, .other_name = "w"};
@@ -35,17 +34,15 @@ START_TEST(a_failure_told_by_another_names_it)
             "FAIL message received from bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb (w) "
             "about aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa");
 }
-END_TEST
 
-START_TEST(a_planned_election_tells_delay_rank_and_offset_as_stock_servers)
+TEST(a_planned_election_tells_delay_rank_and_offset_as_stock_servers)
 {
     struct owner_note_args args = {.node = &id_a, .number = 713, .rank = 1, .offset = 42};
     ck_text(HS_NOTE_ELECTION_PLANNED, &args,
             "Start of election delayed for 713 milliseconds (rank #1, offset 42).");
 }
-END_TEST
 
-START_TEST(a_refused_vote_tells_why_in_words)
+TEST(a_refused_vote_tells_why_in_words)
 {
     struct owner_note_args args = {.node = &id_a, .node_name = "w"};
     char line[512];
@@ -61,9 +58,8 @@ START_TEST(a_refused_vote_tells_why_in_words)
         ck_assert_uint_gt(strlen(line), strlen("Failover auth denied to  (w): ") + HS_ID_LEN);
     }
 }
-END_TEST
 
-START_TEST(a_manual_failover_tells_the_master_who_asked_for_it)
+TEST(a_manual_failover_tells_the_master_who_asked_for_it)
 {
     struct owner_note_args args = {
         .node = &id_a, .node_name = "", .other = &id_b, .other_name = "w"};
@@ -72,9 +68,8 @@ START_TEST(a_manual_failover_tells_the_master_who_asked_for_it)
     args.other = NULL;
     ck_text(HS_NOTE_MF_STARTED, &args, "Manual failover user request accepted.");
 }
-END_TEST
 
-START_TEST(every_note_has_a_text_that_fits)
+TEST(every_note_has_a_text_that_fits)
 {
     char name[256];
     memset(name, 'x', sizeof(name) - 1);
@@ -89,9 +84,8 @@ START_TEST(every_note_has_a_text_that_fits)
         ck_assert_uint_lt(strlen(line), sizeof(line));
     }
 }
-END_TEST
 
-START_TEST(lines_beyond_the_burst_are_dropped_counted_and_come_back_with_time)
+TEST(lines_beyond_the_burst_are_dropped_counted_and_come_back_with_time)
 {
     struct owner_bucket b = {0};
     uint32_t dropped = 0;
@@ -110,9 +104,8 @@ START_TEST(lines_beyond_the_burst_are_dropped_counted_and_come_back_with_time)
     }
     ck_assert_int_eq(taken, OWNER_NOTE_BURST);
 }
-END_TEST
 
-START_TEST(a_kind_that_fell_silent_still_tells_what_was_left_out)
+TEST(a_kind_that_fell_silent_still_tells_what_was_left_out)
 {
     static struct hs_owner o;
     char path[] = "/tmp/check_owner_notes.XXXXXX", text[512] = "";
@@ -134,21 +127,4 @@ START_TEST(a_kind_that_fell_silent_still_tells_what_was_left_out)
     ck_assert_ptr_eq(strchr(text, '\n'), text + n - 1);
     close(fd);
     unlink(path);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("owner_notes");
-    TCase *t = tcase_create("notes");
-    tcase_add_test(t, a_failure_found_here_is_worded_as_reached_quorum);
-    tcase_add_test(t, a_failure_told_by_another_names_it);
-    tcase_add_test(t, a_planned_election_tells_delay_rank_and_offset_as_stock_servers);
-    tcase_add_test(t, a_refused_vote_tells_why_in_words);
-    tcase_add_test(t, a_manual_failover_tells_the_master_who_asked_for_it);
-    tcase_add_test(t, every_note_has_a_text_that_fits);
-    tcase_add_test(t, lines_beyond_the_burst_are_dropped_counted_and_come_back_with_time);
-    tcase_add_test(t, a_kind_that_fell_silent_still_tells_what_was_left_out);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

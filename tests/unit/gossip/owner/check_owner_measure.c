@@ -21,7 +21,7 @@ static void send_one(const struct hs_event *ev, struct hs_actions *out)
         add_send(out, 1, 100);
 }
 
-START_TEST(a_frame_is_measured_as_a_step_of_a_turn_and_as_depth_of_the_ring)
+TEST(a_frame_is_measured_as_a_step_of_a_turn_and_as_depth_of_the_ring)
 {
     struct hs_in in = frame_in();
     give(&in); /* a running owner might sample the depth just before the frame arrives */
@@ -37,9 +37,8 @@ START_TEST(a_frame_is_measured_as_a_step_of_a_turn_and_as_depth_of_the_ring)
     ck_assert_uint_ge(owner->histograms[HS_OWNER_TURN_NS].sum,
                       owner->histograms[HS_OWNER_STEP_NS].sum);
 }
-END_TEST
 
-START_TEST(a_burst_is_measured_from_its_first_change_to_its_last_once_it_is_quiet)
+TEST(a_burst_is_measured_from_its_first_change_to_its_last_once_it_is_quiet)
 {
     atomic_fetch_add(&version, 1);
     owner_measure(owner);
@@ -55,9 +54,8 @@ START_TEST(a_burst_is_measured_from_its_first_change_to_its_last_once_it_is_quie
     ck_assert_uint_eq(count(HS_OWNER_SETTLE_MS), 1);
     ck_assert_uint_eq(owner->histograms[HS_OWNER_SETTLE_MS].sum, (uint64_t)lasted);
 }
-END_TEST
 
-START_TEST(a_burst_that_never_ends_is_measured_all_the_same)
+TEST(a_burst_that_never_ends_is_measured_all_the_same)
 {
     atomic_fetch_add(&version, 1);
     owner->burst.first_ms = now_ms() - OWNER_BURST_MAX_MS;
@@ -65,9 +63,8 @@ START_TEST(a_burst_that_never_ends_is_measured_all_the_same)
     ck_assert_uint_eq(count(HS_OWNER_SETTLE_MS), 1);
     ck_assert_int_eq(owner->burst.first_ms, 0);
 }
-END_TEST
 
-START_TEST(a_save_that_does_not_end_is_told_with_the_moment_it_began)
+TEST(a_save_that_does_not_end_is_told_with_the_moment_it_began)
 {
     atomic_store(&saved, 0);
     owner->save_seq = 1;
@@ -90,9 +87,8 @@ START_TEST(a_save_that_does_not_end_is_told_with_the_moment_it_began)
     owner_measure(owner);
     ck_assert_int_eq(owner->save_waits_ms, 0);
 }
-END_TEST
 
-START_TEST(a_save_that_failed_and_is_tried_again_does_not_hang)
+TEST(a_save_that_failed_and_is_tried_again_does_not_hang)
 {
     atomic_store(&saved, 0);
     owner->save_seq = 1;
@@ -105,18 +101,5 @@ START_TEST(a_save_that_failed_and_is_tried_again_does_not_hang)
     owner_measure(owner);
     ck_assert_int_ge(owner->save_waits_ms, before);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_measure");
-    TCase *t = tcase_create("measure");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_frame_is_measured_as_a_step_of_a_turn_and_as_depth_of_the_ring);
-    tcase_add_test(t, a_burst_is_measured_from_its_first_change_to_its_last_once_it_is_quiet);
-    tcase_add_test(t, a_burst_that_never_ends_is_measured_all_the_same);
-    tcase_add_test(t, a_save_that_does_not_end_is_told_with_the_moment_it_began);
-    tcase_add_test(t, a_save_that_failed_and_is_tried_again_does_not_hang);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

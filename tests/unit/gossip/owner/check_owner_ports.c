@@ -27,7 +27,7 @@ static bool push(enum hs_out_kind kind, uint32_t mark)
     return owner_port_push(&port, &out);
 }
 
-START_TEST(entries_keep_their_order_through_the_queue)
+TEST(entries_keep_their_order_through_the_queue)
 {
     for (uint32_t i = 0; i < 20; i++)
         ck_assert(push(HS_OUT_SEND, i));
@@ -41,9 +41,8 @@ START_TEST(entries_keep_their_order_through_the_queue)
     }
     ck_assert(!owner_port_is_blocked(&port));
 }
-END_TEST
 
-START_TEST(nothing_overtakes_what_waits_when_the_ring_has_room_again)
+TEST(nothing_overtakes_what_waits_when_the_ring_has_room_again)
 {
     static struct hs_request reqs[SLOTS + 1];
     for (uint32_t i = 0; i < SLOTS; i++)
@@ -66,9 +65,8 @@ START_TEST(nothing_overtakes_what_waits_when_the_ring_has_room_again)
         ck_assert_ptr_eq(out.reply.request, &reqs[i]);
     }
 }
-END_TEST
 
-START_TEST(beyond_the_bound_a_send_is_refused_and_every_link_can_still_be_closed)
+TEST(beyond_the_bound_a_send_is_refused_and_every_link_can_still_be_closed)
 {
     uint32_t n = 0;
     while (push(HS_OUT_SEND, n))
@@ -87,9 +85,8 @@ START_TEST(beyond_the_bound_a_send_is_refused_and_every_link_can_still_be_closed
     }
     ck_assert(!hs_out_ring_pop(&ring, &out));
 }
-END_TEST
 
-START_TEST(replies_wait_without_a_bound_and_in_order)
+TEST(replies_wait_without_a_bound_and_in_order)
 {
     static struct hs_request reqs[50];
     for (int i = 0; i < 50; i++)
@@ -107,26 +104,12 @@ START_TEST(replies_wait_without_a_bound_and_in_order)
     owner_port_reply(&port, &reqs[0]);
     ck_assert(!owner_port_is_blocked(&port));
 }
-END_TEST
 
-START_TEST(a_push_marks_the_port_for_its_wake)
+TEST(a_push_marks_the_port_for_its_wake)
 {
     ck_assert(!port.dirty);
     ck_assert(push(HS_OUT_SEND, 0));
     ck_assert(port.dirty);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_ports");
-    TCase *t = tcase_create("ports");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, entries_keep_their_order_through_the_queue);
-    tcase_add_test(t, nothing_overtakes_what_waits_when_the_ring_has_room_again);
-    tcase_add_test(t, beyond_the_bound_a_send_is_refused_and_every_link_can_still_be_closed);
-    tcase_add_test(t, replies_wait_without_a_bound_and_in_order);
-    tcase_add_test(t, a_push_marks_the_port_for_its_wake);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

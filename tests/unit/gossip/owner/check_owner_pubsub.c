@@ -33,7 +33,7 @@ static void ask(struct hs_request *req)
     give(&in);
 }
 
-START_TEST(without_subscribers_a_publish_is_sent_and_answered_with_none)
+TEST(without_subscribers_a_publish_is_sent_and_answered_with_none)
 {
     begin(send_one);
     struct hs_request req = publish();
@@ -48,9 +48,8 @@ START_TEST(without_subscribers_a_publish_is_sent_and_answered_with_none)
     end();
     ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
 }
-END_TEST
 
-START_TEST(an_idle_reactor_gets_the_reply_with_the_delivery)
+TEST(an_idle_reactor_gets_the_reply_with_the_delivery)
 {
     atomic_store(&has_subscribers, true);
     begin(NULL);
@@ -75,7 +74,6 @@ START_TEST(an_idle_reactor_gets_the_reply_with_the_delivery)
     pthread_join(thread, NULL);
     ck_assert_uint_eq(receivers.n, 0);
 }
-END_TEST
 
 static void deliver_frame(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -83,7 +81,7 @@ static void deliver_frame(const struct hs_event *ev, struct hs_actions *out)
         add(out, HS_ACT_DELIVER)->deliver.sharded = true;
 }
 
-START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_back)
+TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_back)
 {
     uint8_t bytes[256];
     atomic_store(&has_subscribers, true);
@@ -106,9 +104,8 @@ START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_bac
     ck_assert_ptr_eq(get_frame(), in.frame.memory);
     end();
 }
-END_TEST
 
-START_TEST(a_full_delivery_log_loses_messages_and_takes_no_chunk)
+TEST(a_full_delivery_log_loses_messages_and_takes_no_chunk)
 {
     enum { LEN = 1000000, FITTING = HS_DELIVERIES_BYTES / LEN };
     static uint8_t text[LEN], bytes[LEN + 256];
@@ -129,9 +126,8 @@ START_TEST(a_full_delivery_log_loses_messages_and_takes_no_chunk)
     ck_assert_uint_eq(hs_out_ring_size(&out_ring), 1);
     ck_assert_uint_eq(owner->ports[0].lent_n + owner_chunks_out(&owner->chunks), 0);
 }
-END_TEST
 
-START_TEST(a_large_message_has_a_chunk_of_its_own_that_goes_with_it)
+TEST(a_large_message_has_a_chunk_of_its_own_that_goes_with_it)
 {
     enum { LARGE = HS_PUBLISH_MAX - 4 };
     message.message = calloc(1, LARGE);
@@ -147,9 +143,8 @@ START_TEST(a_large_message_has_a_chunk_of_its_own_that_goes_with_it)
     ck_assert_uint_eq(owner->chunks.large_n, 0);
     free((void *)(uintptr_t)message.message);
 }
-END_TEST
 
-START_TEST(publishes_wait_when_half_of_the_chunks_are_out_and_control_does_not)
+TEST(publishes_wait_when_half_of_the_chunks_are_out_and_control_does_not)
 {
     struct owner_chunks p;
     ck_assert(owner_chunks_init(&p, STEP_BYTES));
@@ -165,19 +160,5 @@ START_TEST(publishes_wait_when_half_of_the_chunks_are_out_and_control_does_not)
     ck_assert_ptr_nonnull(owner_chunks_take(&p, p.size));
     owner_chunks_fini(&p);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner pubsub");
-    TCase *t = tcase_create("pubsub");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, without_subscribers_a_publish_is_sent_and_answered_with_none);
-    tcase_add_test(t, an_idle_reactor_gets_the_reply_with_the_delivery);
-    tcase_add_test(t, a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_back);
-    tcase_add_test(t, a_large_message_has_a_chunk_of_its_own_that_goes_with_it);
-    tcase_add_test(t, publishes_wait_when_half_of_the_chunks_are_out_and_control_does_not);
-    tcase_add_test(t, a_full_delivery_log_loses_messages_and_takes_no_chunk);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
-START_TEST(silent_links_are_probed_after_two_node_timeouts_in_whole_seconds)
+TEST(silent_links_are_probed_after_two_node_timeouts_in_whole_seconds)
 {
     static const struct {
         uint32_t timeout_ms, keepalive_s;
@@ -16,9 +16,8 @@ START_TEST(silent_links_are_probed_after_two_node_timeouts_in_whole_seconds)
         ck_assert_uint_eq(net_tune.link_keepalive_s, CASES[i].keepalive_s);
     }
 }
-END_TEST
 
-START_TEST(a_new_configuration_reaches_the_reactors_and_the_view)
+TEST(a_new_configuration_reaches_the_reactors_and_the_view)
 {
     static struct hs_conf conf;
     begin(NULL);
@@ -55,7 +54,6 @@ START_TEST(a_new_configuration_reaches_the_reactors_and_the_view)
     ck_assert_uint_eq(net_tune.dial_timeout_ms, 1000);
     ck_assert_uint_eq(net_tune.stall_timeout_ms, 5000);
 }
-END_TEST
 
 static void wait_ask(uint64_t n)
 {
@@ -69,7 +67,7 @@ static void do_asked(void)
     hs_wake_post(&owner_wake);
 }
 
-START_TEST(rewrites_are_the_stores_one_at_a_time)
+TEST(rewrites_are_the_stores_one_at_a_time)
 {
     static struct hs_conf changed;
     char why[3][HS_WHY_MAX];
@@ -107,17 +105,5 @@ START_TEST(rewrites_are_the_stores_one_at_a_time)
     pthread_join(thread, NULL);
     ck_assert_uint_eq(atomic_load(&steps[HS_EV_COMMAND]), 1); /* the changed configuration's */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_requests");
-    TCase *t = tcase_create("requests");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, silent_links_are_probed_after_two_node_timeouts_in_whole_seconds);
-    tcase_add_test(t, a_new_configuration_reaches_the_reactors_and_the_view);
-    tcase_add_test(t, rewrites_are_the_stores_one_at_a_time);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

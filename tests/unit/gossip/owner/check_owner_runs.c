@@ -35,15 +35,14 @@ static bool can_populate(void)
     return can;
 }
 
-START_TEST(the_owner_copies_a_small_batch)
+TEST(the_owner_copies_a_small_batch)
 {
     memset(frame, 7, SMALL);
     ck_assert(!store(100, SMALL));
     ck_assert_mem_eq(runs + 100, frame, SMALL);
 }
-END_TEST
 
-START_TEST(the_reactor_copies_a_large_batch_into_resident_pages)
+TEST(the_reactor_copies_a_large_batch_into_resident_pages)
 {
     struct hs_out out;
 
@@ -55,16 +54,14 @@ START_TEST(the_reactor_copies_a_large_batch_into_resident_pages)
     ck_assert_int_eq(out.kind, HS_OUT_COPY);
     ck_assert_ptr_eq(out.copy.chunk->bytes + out.copy.chunk_off, runs + LARGE);
 }
-END_TEST
 
 /* The lower part was never filled here, so a second call would make it resident. */
-START_TEST(a_batch_below_an_earlier_batch_costs_no_system_call)
+TEST(a_batch_below_an_earlier_batch_costs_no_system_call)
 {
     ck_assert(store(2 * LARGE, LARGE));
     ck_assert(store(LARGE, LARGE));
     ck_assert(!is_resident(runs + LARGE + LARGE / 2));
 }
-END_TEST
 
 static void relay_in_every_step(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -82,7 +79,7 @@ static void relay_in_every_step(const struct hs_event *ev, struct hs_actions *ou
 }
 
 /* The reply is a step of its own, which overwrites the actions of the request's step. */
-START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
+TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
 {
     static const uint32_t links[] = {1, 3, 2};
     static const char none[1];
@@ -104,19 +101,10 @@ START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
         ck_assert_uint_eq(get().send.conn.ix, links[i]);
     ck_assert_ptr_eq(get_frame(), in.frame.memory);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
-    Suite *s = suite_create("owner runs");
-    TCase *tc = tcase_create("runs");
-
     prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); /* a huge page would make the whole buffer resident */
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, the_owner_copies_a_small_batch);
-    tcase_add_test(tc, the_reactor_copies_a_large_batch_into_resident_pages);
-    tcase_add_test(tc, a_batch_below_an_earlier_batch_costs_no_system_call);
-    tcase_add_test(tc, a_request_for_definitions_during_a_backlog_loses_no_relay);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = setup, .teardown = teardown);

@@ -21,7 +21,7 @@ static void reply_with_a_change(const struct hs_event *ev, struct hs_actions *ou
     a->reply.number = (int64_t)now;
 }
 
-START_TEST(a_reply_leaves_after_the_view_that_contains_its_effect)
+TEST(a_reply_leaves_after_the_view_that_contains_its_effect)
 {
     begin(reply_with_a_change);
     for (int i = 0; i < 100; i++) {
@@ -38,9 +38,8 @@ START_TEST(a_reply_leaves_after_the_view_that_contains_its_effect)
     }
     end();
 }
-END_TEST
 
-START_TEST(a_published_message_is_answered_without_a_copy)
+TEST(a_published_message_is_answered_without_a_copy)
 {
     struct hs_publish message = {.channel = (const uint8_t *)"c", .channel_len = 1};
     struct hs_receivers receivers = {.n = 0};
@@ -62,7 +61,6 @@ START_TEST(a_published_message_is_answered_without_a_copy)
     ck_assert_uint_eq(view_version(), before + 2);
     end();
 }
-END_TEST
 
 static void save_on_frame(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -73,7 +71,7 @@ static void save_on_frame(const struct hs_event *ev, struct hs_actions *out)
     a->save.sync = true;
 }
 
-START_TEST(a_save_is_submitted_and_the_core_hears_of_its_end)
+TEST(a_save_is_submitted_and_the_core_hears_of_its_end)
 {
     begin(save_on_frame);
     struct hs_in in = frame_in();
@@ -86,7 +84,6 @@ START_TEST(a_save_is_submitted_and_the_core_hears_of_its_end)
     wait_for(&saved_seq_seen, 5);
     end();
 }
-END_TEST
 
 /* ---- the pace of copies: by what they cost, not by how long they were interrupted ---- */
 
@@ -100,7 +97,7 @@ static void change(uint64_t to)
     WAIT_UNTIL(view_version() >= to);
 }
 
-START_TEST(a_copy_that_was_interrupted_does_not_put_the_next_off)
+TEST(a_copy_that_was_interrupted_does_not_put_the_next_off)
 {
     begin(NULL);
     uint64_t now = atomic_load(&version);
@@ -111,7 +108,6 @@ START_TEST(a_copy_that_was_interrupted_does_not_put_the_next_off)
     change(now + 3);
     end();
 }
-END_TEST
 
 static void lazy_save_on_frame(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -120,7 +116,7 @@ static void lazy_save_on_frame(const struct hs_event *ev, struct hs_actions *out
         add(out, HS_ACT_SAVE)->save.seq = ++seq;
 }
 
-START_TEST(a_save_that_was_interrupted_does_not_put_the_next_off)
+TEST(a_save_that_was_interrupted_does_not_put_the_next_off)
 {
     struct hs_in in = frame_in();
     begin(lazy_save_on_frame);
@@ -132,19 +128,5 @@ START_TEST(a_save_that_was_interrupted_does_not_put_the_next_off)
     wait_for(&submitted_seq, 2);
     end();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_publish");
-    TCase *t = tcase_create("publish");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_reply_leaves_after_the_view_that_contains_its_effect);
-    tcase_add_test(t, a_published_message_is_answered_without_a_copy);
-    tcase_add_test(t, a_save_is_submitted_and_the_core_hears_of_its_end);
-    tcase_add_test(t, a_copy_that_was_interrupted_does_not_put_the_next_off);
-    tcase_add_test(t, a_save_that_was_interrupted_does_not_put_the_next_off);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

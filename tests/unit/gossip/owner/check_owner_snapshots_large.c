@@ -39,7 +39,7 @@ static const struct {
 } deferrals[] = {
     {OWNER_SMALL_NODES + 1, 325, 975}, {LARGE, 5000, 15000}, {5 * LARGE, 10000, 30000}};
 
-START_TEST(changes_extend_a_deferral_up_to_a_limit)
+TEST(changes_extend_a_deferral_up_to_a_limit, .loops = 3)
 {
     grow(deferrals[_i].nodes);
     save_now(2, false, true);
@@ -54,18 +54,16 @@ START_TEST(changes_extend_a_deferral_up_to_a_limit)
     ck_assert_int_eq(owner_save_due_ns(owner) - first_ns, 8 * (due_ns - first_ns));
     ck_assert_uint_eq(atomic_load(&submitted_seq), 1);
 }
-END_TEST
 
-START_TEST(a_small_cluster_saves_a_vote_with_the_whole_topology)
+TEST(a_small_cluster_saves_a_vote_with_the_whole_topology)
 {
     grow(OWNER_SMALL_NODES);
     save_now(2, true, true);
     ck_assert_uint_eq(atomic_load(&submitted_seq), 2);
     ck_assert_uint_eq(atomic_load(&epochs_seq), 0);
 }
-END_TEST
 
-START_TEST(a_vote_saves_only_the_epochs_and_an_own_change_everything)
+TEST(a_vote_saves_only_the_epochs_and_an_own_change_everything)
 {
     grow(LARGE);
     save_now(2, true, true);
@@ -75,9 +73,8 @@ START_TEST(a_vote_saves_only_the_epochs_and_an_own_change_everything)
     ck_assert_uint_eq(atomic_load(&submitted_seq), 3);
     ck_assert_int_eq(owner_save_due_ns(owner), INT64_MAX);
 }
-END_TEST
 
-START_TEST(a_vote_behind_an_unsaved_own_change_saves_everything)
+TEST(a_vote_behind_an_unsaved_own_change_saves_everything)
 {
     grow(LARGE);
     want(2, false, false);
@@ -86,9 +83,8 @@ START_TEST(a_vote_behind_an_unsaved_own_change_saves_everything)
     ck_assert_uint_eq(atomic_load(&submitted_seq), 3);
     ck_assert(atomic_load(&submitted_sync));
 }
-END_TEST
 
-START_TEST(overload_postpones_news_but_no_vote_and_no_own_change)
+TEST(overload_postpones_news_but_no_vote_and_no_own_change)
 {
     grow(LARGE);
     save_now(2, false, true);
@@ -101,10 +97,9 @@ START_TEST(overload_postpones_news_but_no_vote_and_no_own_change)
     ck_assert_uint_eq(atomic_load(&submitted_seq), 4);
     atomic_store(&is_overloaded, false);
 }
-END_TEST
 
 /* The store cannot put epochs into a file that another program has edited. */
-START_TEST(a_failed_save_of_a_vote_ends_the_deferral)
+TEST(a_failed_save_of_a_vote_ends_the_deferral, .loops = 2)
 {
     grow(LARGE);
     atomic_store(&is_overloaded, _i == 1);
@@ -117,7 +112,6 @@ START_TEST(a_failed_save_of_a_vote_ends_the_deferral)
     ck_assert_uint_eq(atomic_load(&submitted_seq), 2);
     atomic_store(&is_overloaded, false);
 }
-END_TEST
 
 /* The last view is half a second old, and the state has changed since. */
 static void change_later(void)
@@ -128,7 +122,7 @@ static void change_later(void)
     owner_snapshot_if_due(owner);
 }
 
-START_TEST(without_readers_a_change_is_published_on_request)
+TEST(without_readers_a_change_is_published_on_request)
 {
     grow(LARGE);
     ck_assert_int_gt(atomic_load(&owner->shown->refresh_at_ms), hs_clock().mono.ms);
@@ -143,9 +137,8 @@ START_TEST(without_readers_a_change_is_published_on_request)
     owner_answers_flush(owner);
     ck_assert_uint_eq(owner->seen->version, atomic_load(&version));
 }
-END_TEST
 
-START_TEST(a_followed_view_is_kept_current)
+TEST(a_followed_view_is_kept_current, .loops = 4)
 {
     grow(LARGE);
     atomic_store(&has_subscribers, _i == 0);
@@ -156,9 +149,8 @@ START_TEST(a_followed_view_is_kept_current)
     ck_assert_uint_eq(owner->seen->version, atomic_load(&version));
     ck_assert_int_eq(atomic_load(&owner->shown->refresh_at_ms), 0);
 }
-END_TEST
 
-START_TEST(arrived_definitions_do_not_wait_for_the_next_batch_of_news)
+TEST(arrived_definitions_do_not_wait_for_the_next_batch_of_news)
 {
     enum { BATCH_MS = 20, SOON_MS = 5 };
 
@@ -177,22 +169,5 @@ START_TEST(arrived_definitions_do_not_wait_for_the_next_batch_of_news)
                      SOON_MS * OWNER_NS_PER_MS);
     has_places = false;
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_publish_large");
-    TCase *t = tcase_create("large");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, changes_extend_a_deferral_up_to_a_limit, 0, 3);
-    tcase_add_test(t, a_small_cluster_saves_a_vote_with_the_whole_topology);
-    tcase_add_test(t, a_vote_saves_only_the_epochs_and_an_own_change_everything);
-    tcase_add_test(t, a_vote_behind_an_unsaved_own_change_saves_everything);
-    tcase_add_test(t, overload_postpones_news_but_no_vote_and_no_own_change);
-    tcase_add_loop_test(t, a_failed_save_of_a_vote_ends_the_deferral, 0, 2);
-    tcase_add_test(t, without_readers_a_change_is_published_on_request);
-    tcase_add_loop_test(t, a_followed_view_is_kept_current, 0, 4);
-    tcase_add_test(t, arrived_definitions_do_not_wait_for_the_next_batch_of_news);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
-START_TEST(a_stop_saves_once_more_and_tells_the_reactors)
+TEST(a_stop_saves_once_more_and_tells_the_reactors)
 {
     begin(NULL);
     wait_for(&submitted, 1);
@@ -11,9 +11,8 @@ START_TEST(a_stop_saves_once_more_and_tells_the_reactors)
     ck_assert(atomic_load(&submitted_sync));
     ck_assert_int_eq(get().kind, HS_OUT_STOP);
 }
-END_TEST
 
-START_TEST(a_shutdown_is_passed_on_and_answered_at_the_stop)
+TEST(a_shutdown_is_passed_on_and_answered_at_the_stop)
 {
     begin(NULL);
     struct hs_request req = {.kind = HS_REQ_SHUTDOWN, .conn = {1, 1}};
@@ -25,10 +24,9 @@ START_TEST(a_shutdown_is_passed_on_and_answered_at_the_stop)
     ck_assert_int_eq(get().kind, HS_OUT_REPLY);
     ck_assert_int_eq(get().kind, HS_OUT_STOP);
 }
-END_TEST
 
 /* None of them is answered within its step, and the ring is too short for all answers. */
-START_TEST(what_waits_in_the_core_is_refused_before_the_stop_is_told)
+TEST(what_waits_in_the_core_is_refused_before_the_stop_is_told)
 {
     enum { ASKED = 3 * SLOTS };
     static struct hs_request reqs[ASKED];
@@ -50,17 +48,5 @@ START_TEST(what_waits_in_the_core_is_refused_before_the_stop_is_told)
     ck_assert_int_eq(get().kind, HS_OUT_STOP);
     end();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_stop");
-    TCase *t = tcase_create("stop");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_stop_saves_once_more_and_tells_the_reactors);
-    tcase_add_test(t, a_shutdown_is_passed_on_and_answered_at_the_stop);
-    tcase_add_test(t, what_waits_in_the_core_is_refused_before_the_stop_is_told);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

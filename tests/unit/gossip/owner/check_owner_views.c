@@ -11,16 +11,15 @@ static const struct hs_published *publish(void)
     return p;
 }
 
-START_TEST(two_views_take_turns_if_nobody_keeps_one)
+TEST(two_views_take_turns_if_nobody_keeps_one)
 {
     const struct hs_published *a = publish(), *b = publish();
     ck_assert_ptr_ne(a, b);
     for (int i = 0; i < 10; i++)
         ck_assert_ptr_eq(publish(), i % 2 == 0 ? a : b);
 }
-END_TEST
 
-START_TEST(while_the_version_stands_only_what_moves_is_written)
+TEST(while_the_version_stands_only_what_moves_is_written)
 {
     (void)publish();
     (void)publish();
@@ -31,7 +30,6 @@ START_TEST(while_the_version_stands_only_what_moves_is_written)
     ck_assert_uint_eq(publish()->topo->version, atomic_load(&version));
     ck_assert_uint_eq(atomic_load(&renewals), before + 1);
 }
-END_TEST
 
 /* As the event thread does, which looks again after half a node timeout. New memory costs more than
  * what is written to it. */
@@ -40,7 +38,7 @@ static const struct {
     int every; /* publication */
 } watches[] = {{5000, 4}, {15000, 9}, {60000, 34}};
 
-START_TEST(a_reader_that_has_one_view_after_the_other_costs_no_new_ones)
+TEST(a_reader_that_has_one_view_after_the_other_costs_no_new_ones, .loops = ROWS(watches))
 {
     enum { LOOKS = 6 };
     const int every = watches[_i].every;
@@ -60,9 +58,8 @@ START_TEST(a_reader_that_has_one_view_after_the_other_costs_no_new_ones)
     ck_assert_uint_eq(atomic_load(&renewals), before + (uint64_t)((LOOKS - 1) * every));
     hs_published_drop(kept);
 }
-END_TEST
 
-START_TEST(kept_views_stay_as_they_are_however_many)
+TEST(kept_views_stay_as_they_are_however_many)
 {
     enum { KEPT = 3 * OWNER_VIEWS };
     const struct hs_published *kept[KEPT];
@@ -82,27 +79,12 @@ START_TEST(kept_views_stay_as_they_are_however_many)
         left += owner->views[i] != NULL;
     ck_assert_uint_le(left, 2);
 }
-END_TEST
 
-START_TEST(all_slots_may_be_on_the_move)
+TEST(all_slots_may_be_on_the_move)
 {
     atomic_store(&open_slots, HS_SLOTS);
     atomic_fetch_add(&version, 1);
     ck_assert_uint_ge(publish()->topo->open_max, HS_SLOTS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner_views");
-    TCase *t = tcase_create("views");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, two_views_take_turns_if_nobody_keeps_one);
-    tcase_add_test(t, while_the_version_stands_only_what_moves_is_written);
-    tcase_add_loop_test(t, a_reader_that_has_one_view_after_the_other_costs_no_new_ones, 0,
-                        sizeof(watches) / sizeof(watches[0]));
-    tcase_add_test(t, kept_views_stay_as_they_are_however_many);
-    tcase_add_test(t, all_slots_may_be_on_the_move);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -16,7 +16,7 @@ static void have_read(const struct hs_in *in)
     WAIT_UNTIL(sleeps(&owner_wake));
 }
 
-START_TEST(a_reactor_is_woken_for_frames_only_while_connections_wait_for_them)
+TEST(a_reactor_is_woken_for_frames_only_while_connections_wait_for_them)
 {
     struct hs_in in = frame_in();
 
@@ -29,7 +29,6 @@ START_TEST(a_reactor_is_woken_for_frames_only_while_connections_wait_for_them)
     ck_assert(!sleeps(&reactor_wake));
     end();
 }
-END_TEST
 
 static void send_one(const struct hs_event *ev, struct hs_actions *out)
 {
@@ -37,7 +36,7 @@ static void send_one(const struct hs_event *ev, struct hs_actions *out)
         add_send(out, 1, 100);
 }
 
-START_TEST(a_reactor_is_woken_for_what_it_is_to_send)
+TEST(a_reactor_is_woken_for_what_it_is_to_send)
 {
     struct hs_in in = frame_in();
 
@@ -49,15 +48,5 @@ START_TEST(a_reactor_is_woken_for_what_it_is_to_send)
     give_back(&out);
     end();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("owner wake");
-    TCase *t = tcase_create("wake");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_reactor_is_woken_for_frames_only_while_connections_wait_for_them);
-    tcase_add_test(t, a_reactor_is_woken_for_what_it_is_to_send);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

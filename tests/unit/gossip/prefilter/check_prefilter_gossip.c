@@ -87,7 +87,7 @@ static const struct {
     {NOW_S - 65534, 0, NOW_S - 65534, HS_NODE_MASTER, true},
 };
 
-START_TEST(an_entry_is_marked_unless_it_is_known_healthy_and_no_newer)
+TEST(an_entry_is_marked_unless_it_is_known_healthy_and_no_newer, .loops = ROWS(entries))
 {
     publish(1, entries[_i].known_s);
     append(entries[_i].node, entries[_i].flags, entries[_i].pong_s);
@@ -95,11 +95,10 @@ START_TEST(an_entry_is_marked_unless_it_is_known_healthy_and_no_newer)
     ck_assert_uint_eq(parse(NULL), entries[_i].marked);
     ck_assert_uint_eq(parsed.generation, GENERATION);
 }
-END_TEST
 
 static const uint32_t lengths[] = {1, 63, 64, 65, 383, 384, 385, 768, NODES};
 
-START_TEST(no_differing_entry_is_lost_in_a_section_of_any_length)
+TEST(no_differing_entry_is_lost_in_a_section_of_any_length, .loops = ROWS(lengths))
 {
     uint32_t n = lengths[_i], share = n / HS_PREFILTER_MARKS + 1;
     struct hs_prng prng;
@@ -119,7 +118,6 @@ START_TEST(no_differing_entry_is_lost_in_a_section_of_any_length)
             ck_assert(marked[i] || !newer[i]);
     }
 }
-END_TEST
 
 static uint64_t hash_of_suspects(uint32_t a, uint32_t b)
 {
@@ -132,14 +130,13 @@ static uint64_t hash_of_suspects(uint32_t a, uint32_t b)
     return parsed.suspects_hash;
 }
 
-START_TEST(the_suspects_at_the_end_are_hashed_in_any_order)
+TEST(the_suspects_at_the_end_are_hashed_in_any_order)
 {
     ck_assert_uint_eq(hash_of_suspects(1, 2), hash_of_suspects(2, 1));
     ck_assert_uint_ne(hash_of_suspects(1, 2), hash_of_suspects(1, 3));
 }
-END_TEST
 
-START_TEST(without_a_table_the_result_has_no_generation)
+TEST(without_a_table_the_result_has_no_generation)
 {
     publish(1, NOW_S);
     append(0, HS_NODE_MASTER, NOW_S);
@@ -147,9 +144,8 @@ START_TEST(without_a_table_the_result_has_no_generation)
     ck_assert_uint_eq(parsed.generation, 0);
     ck_assert_uint_eq(parsed.per_mark, 1);
 }
-END_TEST
 
-START_TEST(a_section_may_have_no_entry_or_only_suspects)
+TEST(a_section_may_have_no_entry_or_only_suspects)
 {
     publish(1, NOW_S);
     ck_assert_uint_eq(parse(NULL), 0);
@@ -163,9 +159,8 @@ START_TEST(a_section_may_have_no_entry_or_only_suspects)
     ck_assert_uint_eq(parsed.suspects_hash,
                       hs_prefilter_id_hash(SEED, (const uint8_t *)id_of(0).hex));
 }
-END_TEST
 
-START_TEST(each_entry_of_a_short_section_has_its_own_mark)
+TEST(each_entry_of_a_short_section_has_its_own_mark)
 {
     publish(1, NOW_S - 1);
     for (uint32_t i = 0; i < 383; i++)
@@ -180,9 +175,8 @@ START_TEST(each_entry_of_a_short_section_has_its_own_mark)
         hs_put32(pong, 0);
     }
 }
-END_TEST
 
-START_TEST(a_result_for_all_entries_has_one_run)
+TEST(a_result_for_all_entries_has_one_run)
 {
     for (uint16_t n = 0; n <= 400; n++) {
         struct hs_entries e = {0};
@@ -192,17 +186,15 @@ START_TEST(a_result_for_all_entries_has_one_run)
         ck_assert(e.from == 0 && e.n == n && !hs_prefilter_next(&parsed, &e));
     }
 }
-END_TEST
 
-START_TEST(a_table_has_a_power_of_two_of_at_least_three_slots_for_each_node)
+TEST(a_table_has_a_power_of_two_of_at_least_three_slots_for_each_node)
 {
     static const uint32_t sizes[][2] = {{0, 1}, {1, 4}, {5, 16}, {6, 32}, {16384, 65536}};
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++)
         ck_assert_uint_eq(hs_prefilter_table_size(sizes[i][0]), 24 + 8 * sizes[i][1]);
 }
-END_TEST
 
-START_TEST(a_reused_table_forgets_its_nodes_and_works_near_the_epoch)
+TEST(a_reused_table_forgets_its_nodes_and_works_near_the_epoch)
 {
     publish(2, NOW_S);
     hs_prefilter_table_init(table, &(struct hs_prefilter_table_opts){2, GENERATION, 100, SEED});
@@ -212,25 +204,5 @@ START_TEST(a_reused_table_forgets_its_nodes_and_works_near_the_epoch)
     append(1, HS_NODE_MASTER, 0);
     ck_assert_uint_eq(parse(NULL), 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("parse/gossip");
-    TCase *tc = tcase_create("gossip");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, an_entry_is_marked_unless_it_is_known_healthy_and_no_newer, 0,
-                        sizeof(entries) / sizeof(entries[0]));
-    tcase_add_loop_test(tc, no_differing_entry_is_lost_in_a_section_of_any_length, 0,
-                        sizeof(lengths) / sizeof(lengths[0]));
-    tcase_add_test(tc, the_suspects_at_the_end_are_hashed_in_any_order);
-    tcase_add_test(tc, without_a_table_the_result_has_no_generation);
-    tcase_add_test(tc, a_section_may_have_no_entry_or_only_suspects);
-    tcase_add_test(tc, each_entry_of_a_short_section_has_its_own_mark);
-    tcase_add_test(tc, a_result_for_all_entries_has_one_run);
-    tcase_add_test(tc, a_table_has_a_power_of_two_of_at_least_three_slots_for_each_node);
-    tcase_add_test(tc, a_reused_table_forgets_its_nodes_and_works_near_the_epoch);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

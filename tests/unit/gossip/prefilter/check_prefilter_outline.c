@@ -5,7 +5,7 @@
 
 #include <signal.h>
 
-START_TEST(every_part_of_the_frame_can_be_assembled)
+TEST(every_part_of_the_frame_can_be_assembled)
 {
     static const char frame[] = "abcdefgh";
     char memory[] = "defgh.a.bc";
@@ -30,23 +30,10 @@ START_TEST(every_part_of_the_frame_can_be_assembled)
         }
     }
 }
-END_TEST
 
-START_TEST(one_piece_too_many_is_a_bug)
+TEST(one_piece_too_many_is_a_bug, .signal = SIGABRT)
 {
     struct hs_outline o = {.pieces_n = HS_OUTLINE_PIECES};
 
     hs_prefilter_outline_add(&o, &o, 1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("parse/outline");
-    TCase *tc = tcase_create("outline");
-
-    tcase_add_test(tc, every_part_of_the_frame_can_be_assembled);
-    tcase_add_test_raise_signal(tc, one_piece_too_many_is_a_bug, SIGABRT);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -66,7 +66,7 @@ static void check_step(enum life_state life, enum end_cause cause, int bits)
         ck_assert_int_eq(end_decide(life, END_KILLED, cause, facts_of(0)).life, step.life);
 }
 
-START_TEST(each_cause_has_its_step_in_every_state)
+TEST(each_cause_has_its_step_in_every_state, .loops = END_CAUSES)
 {
     enum end_cause cause = (enum end_cause)_i;
 
@@ -78,24 +78,11 @@ START_TEST(each_cause_has_its_step_in_every_state)
     ck_assert_int_eq(end_is_left_to_exit(cause, true), !EXPECTED[cause].is_forced);
     ck_assert(!end_is_left_to_exit(cause, false));
 }
-END_TEST
 
-START_TEST(an_overflow_limits_the_time_before_and_after_another_cause)
+TEST(an_overflow_limits_the_time_before_and_after_another_cause)
 {
     struct end_facts f = facts_of(OUTPUT);
 
     ck_assert(end_has_time_limit(end_decide(LIFE_DRAINING, END_QUIT, END_OVERFLOW, f).cause));
     ck_assert(end_has_time_limit(end_decide(LIFE_DRAINING, END_OVERFLOW, END_STOP, f).cause));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("end rules");
-    TCase *tc = tcase_create("all");
-
-    tcase_add_loop_test(tc, each_cause_has_its_step_in_every_state, 0, END_CAUSES);
-    tcase_add_test(tc, an_overflow_limits_the_time_before_and_after_another_cause);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

@@ -23,7 +23,7 @@ static const struct {
     {{5, 5}, {20, 0}, 1, 0, 80000, false, false},      /* the link is cut */
 };
 
-START_TEST(only_a_flow_that_a_new_path_could_help_is_lossy)
+TEST(only_a_flow_that_a_new_path_could_help_is_lossy, .loops = ROWS(FLOWS))
 {
     struct flow_loss own = FLOWS[_i].own, all = FLOWS[_i].others;
     struct hs_tcp_sample from = {.unsent_bytes = FLOWS[_i].unsent_bytes,
@@ -39,9 +39,8 @@ START_TEST(only_a_flow_that_a_new_path_could_help_is_lossy)
     all.repeats_n += own.repeats_n;
     ck_assert(flow_is_lossy(&from, &to, FLOWS[_i].has_bbr, all) == FLOWS[_i].is_lossy);
 }
-END_TEST
 
-START_TEST(the_pause_doubles_up_to_its_limit_and_starts_again_after_a_calm_time)
+TEST(the_pause_doubles_up_to_its_limit_and_starts_again_after_a_calm_time)
 {
     static const int64_t PAUSES_S[] = {10, 20, 40, 80, 160, 320, 640, 640};
     struct flow_backoff b = {0};
@@ -55,17 +54,4 @@ START_TEST(the_pause_doubles_up_to_its_limit_and_starts_again_after_a_calm_time)
     now_ms += FLOW_PAUSE_MAX_MS;
     ck_assert(flow_backoff_take(&b, now_ms));
     ck_assert(flow_backoff_take(&b, now_ms + FLOW_PAUSE_MIN_MS));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("flow loss");
-    TCase *tc = tcase_create("flows");
-
-    tcase_add_loop_test(tc, only_a_flow_that_a_new_path_could_help_is_lossy, 0,
-                        sizeof(FLOWS) / sizeof(FLOWS[0]));
-    tcase_add_test(tc, the_pause_doubles_up_to_its_limit_and_starts_again_after_a_calm_time);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

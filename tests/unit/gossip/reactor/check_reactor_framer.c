@@ -65,7 +65,7 @@ static uint32_t feed(const uint8_t *p, uint32_t n, uint32_t piece)
     return frames_n;
 }
 
-START_TEST(frames_come_out_whole_however_the_stream_is_cut)
+TEST(frames_come_out_whole_however_the_stream_is_cut)
 {
     static const uint32_t PIECES[] = {1, 2, 3, 7, 13, 14, 15, 16, 17, 1000, 4096, 16384, 600000};
     uint32_t n = 0;
@@ -78,9 +78,8 @@ START_TEST(frames_come_out_whole_however_the_stream_is_cut)
         ck_assert_uint_eq(slab.used, 0);
     }
 }
-END_TEST
 
-START_TEST(nothing_is_held_between_frames_nor_for_the_first_bytes)
+TEST(nothing_is_held_between_frames_nor_for_the_first_bytes)
 {
     enum hs_wire_err err;
     size_t used;
@@ -90,7 +89,6 @@ START_TEST(nothing_is_held_between_frames_nor_for_the_first_bytes)
     ck_assert(framer_is_partial(&framer));
     ck_assert_uint_eq(slab.used, 0);
 }
-END_TEST
 
 /* As a socket writes them: in pieces, and never more than was asked for. */
 static void receive(const uint8_t *from, uint32_t piece)
@@ -104,7 +102,7 @@ static void receive(const uint8_t *from, uint32_t piece)
     }
 }
 
-START_TEST(what_a_frame_lacks_is_received_into_its_block_wherever_it_was_cut)
+TEST(what_a_frame_lacks_is_received_into_its_block_wherever_it_was_cut)
 {
     enum { LEN = 700 };
     enum hs_wire_err err;
@@ -124,9 +122,8 @@ START_TEST(what_a_frame_lacks_is_received_into_its_block_wherever_it_was_cut)
         slab_put(&slab, f);
     }
 }
-END_TEST
 
-START_TEST(received_so_a_lost_stream_is_told_too)
+TEST(received_so_a_lost_stream_is_told_too)
 {
     enum hs_wire_err err;
     size_t used;
@@ -139,7 +136,6 @@ START_TEST(received_so_a_lost_stream_is_told_too)
         FRAMER_BAD);
     ck_assert_int_eq(err, HS_WIRE_TOO_LONG);
 }
-END_TEST
 
 /* Takes blocks until memory counts as short, or until there is none. */
 static uint32_t hog(struct hs_frame **hogs, uint32_t max, bool all)
@@ -152,7 +148,7 @@ static uint32_t hog(struct hs_frame **hogs, uint32_t max, bool all)
     return n;
 }
 
-START_TEST(while_memory_is_ample_a_frame_has_its_whole_block_at_once)
+TEST(while_memory_is_ample_a_frame_has_its_whole_block_at_once)
 {
     enum hs_wire_err err;
     size_t used;
@@ -165,9 +161,8 @@ START_TEST(while_memory_is_ample_a_frame_has_its_whole_block_at_once)
     ck_assert_ptr_eq(framer_take(&framer), first);
     slab_put(&slab, first);
 }
-END_TEST
 
-START_TEST(short_memory_is_taken_for_bytes_that_came_not_for_bytes_announced)
+TEST(short_memory_is_taken_for_bytes_that_came_not_for_bytes_announced)
 {
     struct hs_frame *hogs[64];
     uint32_t hogs_n = hog(hogs, 64, false);
@@ -184,9 +179,8 @@ START_TEST(short_memory_is_taken_for_bytes_that_came_not_for_bytes_announced)
     while (hogs_n > 0)
         slab_put(&slab, hogs[--hogs_n]);
 }
-END_TEST
 
-START_TEST(without_memory_the_bytes_stay_and_the_frame_is_completed_later)
+TEST(without_memory_the_bytes_stay_and_the_frame_is_completed_later)
 {
     struct hs_frame *hogs[64];
     uint32_t hogs_n = hog(hogs, 64, false);
@@ -212,9 +206,8 @@ START_TEST(without_memory_the_bytes_stay_and_the_frame_is_completed_later)
     ck_assert_mem_eq(f->bytes, stream, 70000);
     slab_put(&slab, f);
 }
-END_TEST
 
-START_TEST(where_only_small_blocks_are_free_a_frame_begins_in_one)
+TEST(where_only_small_blocks_are_free_a_frame_begins_in_one)
 {
     static struct hs_frame *pages[2048];
     uint32_t pages_n = 0;
@@ -241,9 +234,8 @@ START_TEST(where_only_small_blocks_are_free_a_frame_begins_in_one)
     ck_assert_mem_eq(f->bytes, stream, 70000);
     slab_put(&slab, f);
 }
-END_TEST
 
-START_TEST(a_lost_stream_is_told_at_the_first_byte_that_proves_it)
+TEST(a_lost_stream_is_told_at_the_first_byte_that_proves_it)
 {
     enum hs_wire_err err;
     size_t used;
@@ -259,9 +251,8 @@ START_TEST(a_lost_stream_is_told_at_the_first_byte_that_proves_it)
     ck_assert_int_eq(err, HS_WIRE_TOO_LONG);
     ck_assert_uint_eq(slab.used, 0);
 }
-END_TEST
 
-START_TEST(an_oversized_message_is_skipped_to_its_last_byte)
+TEST(an_oversized_message_is_skipped_to_its_last_byte, .from = 1, .loops = 17)
 {
     uint32_t n = put_frame(stream, FRAME_MAX + 1, 0), skips_n = 0, off = 0;
     enum hs_wire_err err;
@@ -276,9 +267,8 @@ START_TEST(an_oversized_message_is_skipped_to_its_last_byte)
     ck_assert_uint_eq(slab.used, 0);
     ck_assert_uint_eq(feed(stream + n, LENS[0], 5), 1);
 }
-END_TEST
 
-START_TEST(the_reserve_serves_one_frame_at_a_time)
+TEST(the_reserve_serves_one_frame_at_a_time)
 {
     uint32_t n = put_frame(stream, FRAME_MAX, 0);
     enum hs_wire_err err;
@@ -293,26 +283,5 @@ START_TEST(the_reserve_serves_one_frame_at_a_time)
     framer_reset(&framer, &slab);
     ck_assert_ptr_nonnull(slab_get_reserve(&slab));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net framer");
-    TCase *tc = tcase_create("framer");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, frames_come_out_whole_however_the_stream_is_cut);
-    tcase_add_test(tc, what_a_frame_lacks_is_received_into_its_block_wherever_it_was_cut);
-    tcase_add_test(tc, received_so_a_lost_stream_is_told_too);
-    tcase_add_test(tc, nothing_is_held_between_frames_nor_for_the_first_bytes);
-    tcase_add_test(tc, while_memory_is_ample_a_frame_has_its_whole_block_at_once);
-    tcase_add_test(tc, short_memory_is_taken_for_bytes_that_came_not_for_bytes_announced);
-    tcase_add_test(tc, without_memory_the_bytes_stay_and_the_frame_is_completed_later);
-    tcase_add_test(tc, where_only_small_blocks_are_free_a_frame_begins_in_one);
-    tcase_add_test(tc, a_lost_stream_is_told_at_the_first_byte_that_proves_it);
-    tcase_add_loop_test(tc, an_oversized_message_is_skipped_to_its_last_byte, 1, 17);
-    tcase_add_test(tc, the_reserve_serves_one_frame_at_a_time);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -40,7 +40,7 @@ static void put_all(uint32_t n)
     ck_assert_uint_eq(slab.used, 0);
 }
 
-START_TEST(each_size_can_have_all_the_memory_after_each_other_size)
+TEST(each_size_can_have_all_the_memory_after_each_other_size)
 {
     static const uint32_t SIZES[] = {FRAME_MAX, 1, 4032, 4033, 30000, FRAME_MAX, 1};
     static const uint32_t FIT[] = {8, 512, 512, 256, 64, 8, 512};
@@ -52,9 +52,8 @@ START_TEST(each_size_can_have_all_the_memory_after_each_other_size)
         put_all(n);
     }
 }
-END_TEST
 
-START_TEST(blocks_never_overlap_and_come_together_again)
+TEST(blocks_never_overlap_and_come_together_again)
 {
     struct hs_prng prng;
     uint32_t n = 0;
@@ -80,9 +79,8 @@ START_TEST(blocks_never_overlap_and_come_together_again)
     ck_assert_uint_eq(take_all(FRAME_MAX), 8);
     put_all(8);
 }
-END_TEST
 
-START_TEST(there_is_always_room_for_two_of_the_largest)
+TEST(there_is_always_room_for_two_of_the_largest)
 {
     struct slab small;
 
@@ -92,28 +90,13 @@ START_TEST(there_is_always_room_for_two_of_the_largest)
     ck_assert_ptr_null(slab_get(&small, 1));
     slab_fini(&small);
 }
-END_TEST
 
-START_TEST(returning_a_block_twice_is_a_broken_invariant)
+TEST(returning_a_block_twice_is_a_broken_invariant, .signal = 6)
 {
     struct hs_frame *f = slab_get(&slab, 100);
 
     slab_put(&slab, f);
     slab_put(&slab, f);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("net slab");
-    TCase *tc = tcase_create("slab");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, each_size_can_have_all_the_memory_after_each_other_size);
-    tcase_add_test(tc, blocks_never_overlap_and_come_together_again);
-    tcase_add_test(tc, there_is_always_room_for_two_of_the_largest);
-    tcase_add_test_raise_signal(tc, returning_a_block_twice_is_a_broken_invariant, 6);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -93,7 +93,7 @@ static void teardown(void)
         ck_assert_int_eq(seteuid(0), 0);
 }
 
-START_TEST(a_damaged_cache_is_set_aside_and_a_new_file_is_locked)
+TEST(a_damaged_cache_is_set_aside_and_a_new_file_is_locked)
 {
     struct store_file rival;
 
@@ -108,7 +108,6 @@ START_TEST(a_damaged_cache_is_set_aside_and_a_new_file_is_locked)
     ck_assert(save(ME VARS));
     ck_assert_str_eq(content(path), ME VARS);
 }
-END_TEST
 
 static enum hs_store_finding finding_of_a_start(void)
 {
@@ -119,7 +118,7 @@ static enum hs_store_finding finding_of_a_start(void)
     return found;
 }
 
-START_TEST(starts_without_a_save_neither_invent_nor_forget_damage)
+TEST(starts_without_a_save_neither_invent_nor_forget_damage)
 {
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
@@ -131,9 +130,8 @@ START_TEST(starts_without_a_save_neither_invent_nor_forget_damage)
     ck_assert_int_eq(finding_of_a_start(), HS_STORE_EMPTIED);
     ck_assert_str_eq(content(aside), ME);
 }
-END_TEST
 
-START_TEST(an_oversized_cache_counts_as_damaged)
+TEST(an_oversized_cache_counts_as_damaged)
 {
     struct stat st;
 
@@ -144,9 +142,8 @@ START_TEST(an_oversized_cache_counts_as_damaged)
     ck_assert_int_eq(st.st_size, NODESCONF_MAX + 1);
     assert_logged(strerror(EFBIG));
 }
-END_TEST
 
-START_TEST(a_damaged_cache_that_cannot_be_renamed_is_ignored)
+TEST(a_damaged_cache_that_cannot_be_renamed_is_ignored)
 {
     write_state(ME);
     ck_assert_int_eq(chmod(dir, 0500), 0);
@@ -155,9 +152,8 @@ START_TEST(a_damaged_cache_that_cannot_be_renamed_is_ignored)
     ck_assert_str_eq(content(path), ME);
     assert_logged("The old file cannot be set aside: Permission denied.");
 }
-END_TEST
 
-START_TEST(a_read_only_cache_is_loaded_and_locked)
+TEST(a_read_only_cache_is_loaded_and_locked)
 {
     struct hs_topo *second;
 
@@ -170,9 +166,8 @@ START_TEST(a_read_only_cache_is_loaded_and_locked)
     ck_assert_ptr_null(hs_store_open_cache(path, NOW_MS, &second, why, sizeof(why), &exit_code));
     ck_assert_ptr_nonnull(strstr(why, "already used by a different node"));
 }
-END_TEST
 
-START_TEST(a_cache_that_cannot_be_created_is_saved_once_the_directory_is_writable)
+TEST(a_cache_that_cannot_be_created_is_saved_once_the_directory_is_writable)
 {
     ck_assert_int_eq(chmod(dir, 0500), 0);
     ck_assert(open_as(true));
@@ -184,7 +179,6 @@ START_TEST(a_cache_that_cannot_be_created_is_saved_once_the_directory_is_writabl
     ck_assert(hs_store_flush(store));
     ck_assert_str_eq(content(path), ME VARS);
 }
-END_TEST
 
 static int failing_open(const char *name, int flags, mode_t mode)
 {
@@ -199,7 +193,7 @@ static const struct {
     bool is_tolerated;
 } open_errors[] = {{EROFS, true}, {ENOSPC, true}, {EDQUOT, true}, {EPERM, true}, {EMFILE, false}};
 
-START_TEST(only_a_refusal_to_write_falls_back_to_reading)
+TEST(only_a_refusal_to_write_falls_back_to_reading, .loops = 5)
 {
     struct store_io io = store_io_real;
     struct store_file file;
@@ -212,9 +206,8 @@ START_TEST(only_a_refusal_to_write_falls_back_to_reading)
     ck_assert_int_eq(file.fd >= 0, open_errors[_i].is_tolerated);
     store_file_close(&file);
 }
-END_TEST
 
-START_TEST(only_the_overdue_save_of_a_cache_counts_as_hanging)
+TEST(only_the_overdue_save_of_a_cache_counts_as_hanging, .loops = 2)
 {
     bool is_cache = _i == 1;
 
@@ -228,22 +221,5 @@ START_TEST(only_the_overdue_save_of_a_cache_counts_as_hanging)
     ck_assert(hs_store_flush(store));
     ck_assert(!hs_store_hangs(store));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("store_cache");
-    TCase *tc = tcase_create("cache");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_damaged_cache_is_set_aside_and_a_new_file_is_locked);
-    tcase_add_test(tc, starts_without_a_save_neither_invent_nor_forget_damage);
-    tcase_add_test(tc, an_oversized_cache_counts_as_damaged);
-    tcase_add_test(tc, a_damaged_cache_that_cannot_be_renamed_is_ignored);
-    tcase_add_test(tc, a_read_only_cache_is_loaded_and_locked);
-    tcase_add_test(tc, a_cache_that_cannot_be_created_is_saved_once_the_directory_is_writable);
-    tcase_add_loop_test(tc, only_a_refusal_to_write_falls_back_to_reading, 0, 5);
-    tcase_add_loop_test(tc, only_the_overdue_save_of_a_cache_counts_as_hanging, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

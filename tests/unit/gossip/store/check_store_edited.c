@@ -44,22 +44,20 @@ static void save(const char *content, uint64_t seq)
     read_file(path, text, sizeof(text));
 }
 
-START_TEST(unknown_fields_stay_with_their_own_node)
+TEST(unknown_fields_stay_with_their_own_node)
 {
     open_with(ME PEER(ID_B, ",,newer=1") VARS);
     save(ME PEER(ID_C, "") PEER(ID_B, "") VARS, 1);
     ck_assert_str_eq(text, ME PEER(ID_C, "") PEER(ID_B, ",,newer=1") VARS);
 }
-END_TEST
 
-START_TEST(a_repair_at_the_start_is_logged)
+TEST(a_repair_at_the_start_is_logged)
 {
     open_with(ID_A " " ADDR " myself,master,new - 0 0 7 connected\n" VARS);
     hs_log_flush();
     read_file(log_path, text, sizeof(text));
     ck_assert_ptr_nonnull(strstr(text, "flags of a newer server were ignored ('new')"));
 }
-END_TEST
 
 static void assert_vote_fails_until_a_full_save(void)
 {
@@ -70,7 +68,7 @@ static void assert_vote_fails_until_a_full_save(void)
     ck_assert_str_eq(text, ME VARS);
 }
 
-START_TEST(a_vote_is_not_confirmed_if_the_vars_line_has_moved)
+TEST(a_vote_is_not_confirmed_if_the_vars_line_has_moved)
 {
     open_with("");
     save(ME VARS, 1);
@@ -79,37 +77,21 @@ START_TEST(a_vote_is_not_confirmed_if_the_vars_line_has_moved)
     fclose(f);
     assert_vote_fails_until_a_full_save();
 }
-END_TEST
 
-START_TEST(a_vote_is_not_confirmed_if_the_vars_line_was_truncated)
+TEST(a_vote_is_not_confirmed_if_the_vars_line_was_truncated)
 {
     open_with("");
     save(ME VARS, 1);
     ck_assert_int_eq(truncate(path, (off_t)strlen(ME "vars current")), 0);
     assert_vote_fails_until_a_full_save();
 }
-END_TEST
 
-START_TEST(a_vote_is_not_confirmed_if_the_file_has_become_too_large_to_read)
+TEST(a_vote_is_not_confirmed_if_the_file_has_become_too_large_to_read)
 {
     open_with("");
     save(ME VARS, 1);
     ck_assert_int_eq(truncate(path, NODESCONF_MAX + 1), 0);
     assert_vote_fails_until_a_full_save();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("store_edited");
-    TCase *tc = tcase_create("edited");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, unknown_fields_stay_with_their_own_node);
-    tcase_add_test(tc, a_repair_at_the_start_is_logged);
-    tcase_add_test(tc, a_vote_is_not_confirmed_if_the_vars_line_has_moved);
-    tcase_add_test(tc, a_vote_is_not_confirmed_if_the_vars_line_was_truncated);
-    tcase_add_test(tc, a_vote_is_not_confirmed_if_the_file_has_become_too_large_to_read);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -154,7 +154,7 @@ static bool exists(const char *p)
     return access(p, F_OK) == 0;
 }
 
-START_TEST(what_was_written_is_read_back_through_short_writes)
+TEST(what_was_written_is_read_back_through_short_writes)
 {
     char *text;
     size_t n;
@@ -166,27 +166,24 @@ START_TEST(what_was_written_is_read_back_through_short_writes)
     ck_assert(!exists(file.tmp));
     hs_free(text);
 }
-END_TEST
 
-START_TEST(an_interrupted_write_goes_on)
+TEST(an_interrupted_write_goes_on)
 {
     interrupt_writes = true;
     ck_assert_int_eq(replace(), 0);
     interrupt_writes = false;
     ck_assert_str_eq(on_disk(), new_text);
 }
-END_TEST
 
-START_TEST(a_disk_that_takes_nothing_and_says_no_error_is_full)
+TEST(a_disk_that_takes_nothing_and_says_no_error_is_full)
 {
     take_nothing = true;
     ck_assert_int_eq(replace(), -ENOSPC);
     take_nothing = false;
     ck_assert_str_eq(on_disk(), old_text);
 }
-END_TEST
 
-START_TEST(a_path_may_be_a_bare_name)
+TEST(a_path_may_be_a_bare_name)
 {
     store_file_close(&file);
     ck_assert_int_eq(chdir(dir), 0);
@@ -195,9 +192,8 @@ START_TEST(a_path_may_be_a_bare_name)
     ck_assert_str_eq(on_disk(), new_text);
     ck_assert_int_eq(chdir("/"), 0);
 }
-END_TEST
 
-START_TEST(what_is_no_file_or_too_large_is_not_read)
+TEST(what_is_no_file_or_too_large_is_not_read)
 {
     char *text, other[PATH_MAX + 8];
     size_t n;
@@ -210,9 +206,8 @@ START_TEST(what_is_no_file_or_too_large_is_not_read)
     ck_assert_int_eq(store_file_open(&file, &io_under_test, other), 0);
     ck_assert_int_eq(store_file_read(&file, &text, &n), -EINVAL);
 }
-END_TEST
 
-START_TEST(a_failure_at_any_step_leaves_a_whole_file_and_no_litter)
+TEST(a_failure_at_any_step_leaves_a_whole_file_and_no_litter)
 {
     ck_assert_int_eq(replace(), 0);
     int steps = calls;
@@ -230,18 +225,16 @@ START_TEST(a_failure_at_any_step_leaves_a_whole_file_and_no_litter)
         ck_assert_str_eq(on_disk(), new_text);
     }
 }
-END_TEST
 
-START_TEST(a_file_system_that_flushes_no_directories_will_do)
+TEST(a_file_system_that_flushes_no_directories_will_do)
 {
     flushes_no_dirs = true;
     ck_assert_int_eq(replace(), 0);
     flushes_no_dirs = false;
     ck_assert_str_eq(on_disk(), new_text);
 }
-END_TEST
 
-START_TEST(a_death_at_any_step_leaves_a_whole_file_and_the_next_start_sweeps)
+TEST(a_death_at_any_step_leaves_a_whole_file_and_the_next_start_sweeps)
 {
     ck_assert_int_eq(replace(), 0);
     int steps = calls;
@@ -269,9 +262,8 @@ START_TEST(a_death_at_any_step_leaves_a_whole_file_and_the_next_start_sweeps)
         ck_assert(!exists(left));
     }
 }
-END_TEST
 
-START_TEST(temporary_files_of_other_programs_stay)
+TEST(temporary_files_of_other_programs_stay)
 {
     static const char *const names[] = {"nodes.conf.tmp-x", "nodes.conf.tmp-",
                                         "other.conf.tmp-999999999", "nodes.conf.tmp-12-1795334"};
@@ -287,9 +279,8 @@ START_TEST(temporary_files_of_other_programs_stay)
         ck_assert_msg(exists(p), "%s", p);
     }
 }
-END_TEST
 
-START_TEST(the_lock_is_on_the_file_before_and_after_a_replacement)
+TEST(the_lock_is_on_the_file_before_and_after_a_replacement)
 {
     struct store_file other;
     for (int i = 0; i < 2; i++) {
@@ -303,9 +294,8 @@ START_TEST(the_lock_is_on_the_file_before_and_after_a_replacement)
     ck_assert_int_eq(store_file_open(&other, &store_io_real, path), 0);
     store_file_close(&other);
 }
-END_TEST
 
-START_TEST(a_file_replaced_between_open_and_lock_is_opened_again)
+TEST(a_file_replaced_between_open_and_lock_is_opened_again)
 {
     store_file_close(&file);
     swap_before_lock = true;
@@ -315,9 +305,8 @@ START_TEST(a_file_replaced_between_open_and_lock_is_opened_again)
     ck_assert_int_eq(flock(fd, LOCK_EX | LOCK_NB), -1);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_file_that_is_replaced_each_time_is_somebody_elses)
+TEST(a_file_that_is_replaced_each_time_is_somebody_elses)
 {
     store_file_close(&file);
     swap_before_lock = swap_always = true;
@@ -325,9 +314,8 @@ START_TEST(a_file_that_is_replaced_each_time_is_somebody_elses)
     swap_before_lock = swap_always = false;
     ck_assert_int_eq(store_file_open(&file, &io_under_test, path), 0);
 }
-END_TEST
 
-START_TEST(a_missing_file_is_created_empty)
+TEST(a_missing_file_is_created_empty)
 {
     char *text;
     size_t n;
@@ -337,9 +325,8 @@ START_TEST(a_missing_file_is_created_empty)
     ck_assert_int_eq(store_file_read(&file, &text, &n), 0);
     ck_assert_ptr_null(text);
 }
-END_TEST
 
-START_TEST(a_path_that_cannot_be_is_refused)
+TEST(a_path_that_cannot_be_is_refused)
 {
     struct store_file f;
     static char longest[STORE_PATH_MAX + 1];
@@ -348,9 +335,8 @@ START_TEST(a_path_that_cannot_be_is_refused)
     ck_assert_int_eq(store_file_open(&f, &store_io_real, "/nonexistent/x"), -ENOENT);
     ck_assert_int_eq(store_file_open(&f, &store_io_real, dir), -EISDIR);
 }
-END_TEST
 
-START_TEST(a_bad_file_is_told_by_name_and_line_and_left_as_it_is)
+TEST(a_bad_file_is_told_by_name_and_line_and_left_as_it_is)
 {
     struct hs_topo *boot;
     char why[512];
@@ -367,28 +353,5 @@ START_TEST(a_bad_file_is_told_by_name_and_line_and_left_as_it_is)
     ck_assert_int_eq(code, 2);
     ck_assert_ptr_nonnull(strstr(why, "already used by a different node"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("store_file");
-    TCase *tc = tcase_create("file");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, what_was_written_is_read_back_through_short_writes);
-    tcase_add_test(tc, an_interrupted_write_goes_on);
-    tcase_add_test(tc, a_disk_that_takes_nothing_and_says_no_error_is_full);
-    tcase_add_test(tc, a_path_may_be_a_bare_name);
-    tcase_add_test(tc, what_is_no_file_or_too_large_is_not_read);
-    tcase_add_test(tc, a_failure_at_any_step_leaves_a_whole_file_and_no_litter);
-    tcase_add_test(tc, a_file_system_that_flushes_no_directories_will_do);
-    tcase_add_test(tc, a_death_at_any_step_leaves_a_whole_file_and_the_next_start_sweeps);
-    tcase_add_test(tc, temporary_files_of_other_programs_stay);
-    tcase_add_test(tc, the_lock_is_on_the_file_before_and_after_a_replacement);
-    tcase_add_test(tc, a_file_replaced_between_open_and_lock_is_opened_again);
-    tcase_add_test(tc, a_file_that_is_replaced_each_time_is_somebody_elses);
-    tcase_add_test(tc, a_missing_file_is_created_empty);
-    tcase_add_test(tc, a_path_that_cannot_be_is_refused);
-    tcase_add_test(tc, a_bad_file_is_told_by_name_and_line_and_left_as_it_is);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

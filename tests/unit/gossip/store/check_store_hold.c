@@ -23,7 +23,7 @@ static void *run(void *store)
     return NULL;
 }
 
-START_TEST(a_hold_fails_during_a_task_and_succeeds_after_it)
+TEST(a_hold_fails_during_a_task_and_succeeds_after_it)
 {
     char dir[] = "/tmp/check_store_XXXXXX", path[64], why[256];
     struct hs_topo *boot = NULL;
@@ -55,15 +55,5 @@ START_TEST(a_hold_fails_during_a_task_and_succeeds_after_it)
     unlink(path);
     rmdir(dir);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("store_hold");
-    TCase *t = tcase_create("all");
-
-    tcase_set_timeout(t, 120);
-    tcase_add_test(t, a_hold_fails_during_a_task_and_succeeds_after_it);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.timeout_s = 120);

@@ -72,7 +72,7 @@ static void start(int k)
     held = 0;
 }
 
-START_TEST(reading_says_what_is_missing_and_keeps_nothing)
+TEST(reading_says_what_is_missing_and_keeps_nothing)
 {
     struct hs_topo *t = NULL;
     int k = 0;
@@ -90,9 +90,8 @@ START_TEST(reading_says_what_is_missing_and_keeps_nothing)
     hs_topo_destroy(t);
     ck_assert_int_eq(held, 0);
 }
-END_TEST
 
-START_TEST(writing_makes_no_text_rather_than_half_of_one)
+TEST(writing_makes_no_text_rather_than_half_of_one)
 {
     struct hs_conf_error err;
     char *text = NULL;
@@ -109,9 +108,8 @@ START_TEST(writing_makes_no_text_rather_than_half_of_one)
     hs_free(text);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_start_without_memory_is_refused_and_lets_go_of_the_file)
+TEST(a_start_without_memory_is_refused_and_lets_go_of_the_file)
 {
     char path[] = "/tmp/check_store_XXXXXX";
     struct hs_store *store = NULL;
@@ -137,9 +135,8 @@ START_TEST(a_start_without_memory_is_refused_and_lets_go_of_the_file)
     ck_assert_int_eq(held, 0);
     unlink(path);
 }
-END_TEST
 
-START_TEST(a_cache_is_not_taken_for_damaged_when_memory_is_short)
+TEST(a_cache_is_not_taken_for_damaged_when_memory_is_short)
 {
     static const char text[] =
         "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000@17000 myself,master - 0 0 1 "
@@ -162,9 +159,8 @@ START_TEST(a_cache_is_not_taken_for_damaged_when_memory_is_short)
     ck_assert_int_eq(held, 0);
     unlink(path);
 }
-END_TEST
 
-START_TEST(a_save_without_memory_is_said_and_tried_again)
+TEST(a_save_without_memory_is_said_and_tried_again)
 {
     char path[] = "/tmp/check_store_XXXXXX", why[512];
     struct hs_wake owner;
@@ -189,18 +185,4 @@ START_TEST(a_save_without_memory_is_said_and_tried_again)
     hs_wake_fini(&owner);
     ck_assert_int_eq(held, 0);
     unlink(path);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("store_memory");
-    TCase *tc = tcase_create("memory");
-    tcase_add_test(tc, reading_says_what_is_missing_and_keeps_nothing);
-    tcase_add_test(tc, writing_makes_no_text_rather_than_half_of_one);
-    tcase_add_test(tc, a_start_without_memory_is_refused_and_lets_go_of_the_file);
-    tcase_add_test(tc, a_cache_is_not_taken_for_damaged_when_memory_is_short);
-    tcase_add_test(tc, a_save_without_memory_is_said_and_tried_again);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

@@ -35,7 +35,7 @@ static void expect_tags(const char *vars, const char *configured, const char *ex
     }
 }
 
-START_TEST(the_changes_of_commands_are_told_from_the_lines)
+TEST(the_changes_of_commands_are_told_from_the_lines)
 {
     static const char changed[] = "hearsayTags a%3D2%0A hearsayConfiguredTags a%3D1%0A";
 
@@ -48,9 +48,8 @@ START_TEST(the_changes_of_commands_are_told_from_the_lines)
     expect_tags("hearsayConfiguredTags a%3D1%0A", "a=3\n", "a=3\n");
     expect_tags("hearsayConfiguredTags a%3D1%0A hearsayRepeatedTags a%3D1%0A", "a=1\n", "");
 }
-END_TEST
 
-START_TEST(each_state_of_a_key_is_read_as_it_was_saved)
+TEST(each_state_of_a_key_is_read_as_it_was_saved, .loops = 18)
 {
     static const char *const sets[] = {"", "k=1\n", "k=2\n"};
     char vars[NODESCONF_TAGS_MAX];
@@ -68,9 +67,8 @@ START_TEST(each_state_of_a_key_is_read_as_it_was_saved)
     hs_topo_destroy(boot);
     hs_topo_destroy(saved);
 }
-END_TEST
 
-START_TEST(a_line_without_room_waits_for_room)
+TEST(a_line_without_room_waits_for_room)
 {
     char vars[NODESCONF_TAGS_MAX], configured[400], stored[400];
 
@@ -84,33 +82,16 @@ START_TEST(a_line_without_room_waits_for_room)
     ck_assert_ptr_null(strstr(vars, "hearsayConfiguredTags"));
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(malformed_tags_are_refused)
+TEST(malformed_tags_are_refused)
 {
     char vars[200];
 
     snprintf(vars, sizeof(vars), "hearsayTags %0100d", 1);
     ck_assert_ptr_null(parse(vars));
 }
-END_TEST
 
-START_TEST(tags_are_found_behind_variables_that_cannot_be_kept)
+TEST(tags_are_found_behind_variables_that_cannot_be_kept)
 {
     expect_tags("a,b 1 c 2,3 hearsayTags a%3D2%0A", "", "a=2\n");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("store/own_tags");
-    TCase *tc = tcase_create("start");
-
-    tcase_add_test(tc, the_changes_of_commands_are_told_from_the_lines);
-    tcase_add_loop_test(tc, each_state_of_a_key_is_read_as_it_was_saved, 0, 18);
-    tcase_add_test(tc, a_line_without_room_waits_for_room);
-    tcase_add_test(tc, malformed_tags_are_refused);
-    tcase_add_test(tc, tags_are_found_behind_variables_that_cannot_be_kept);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -127,7 +127,7 @@ static void teardown(void)
     ck_assert_int_eq(rmdir(dir), 0);
 }
 
-START_TEST(a_vote_is_one_write_and_one_flush)
+TEST(a_vote_is_one_write_and_one_flush)
 {
     save_whole(20, 10, 0);
     ck_assert(save_epochs(21, 21, 2));
@@ -136,9 +136,8 @@ START_TEST(a_vote_is_one_write_and_one_flush)
     ck_assert_uint_eq(hs_store_saved(store), 2);
     assert_file_is(21, 21, 0);
 }
-END_TEST
 
-START_TEST(an_epoch_of_another_length_replaces_the_file_once)
+TEST(an_epoch_of_another_length_replaces_the_file_once)
 {
     save_whole(99, 0, 0);
     ck_assert(save_epochs(100, 100, 2));
@@ -147,9 +146,8 @@ START_TEST(an_epoch_of_another_length_replaces_the_file_once)
     assert_file_is(101, 101, 0);
     ck_assert_int_eq(renames, 1);
 }
-END_TEST
 
-START_TEST(epochs_that_span_two_sectors_replace_the_file)
+TEST(epochs_that_span_two_sectors_replace_the_file)
 {
     int replaced = 0;
     for (size_t name_len = 150; name_len < 250; name_len++) {
@@ -161,9 +159,8 @@ START_TEST(epochs_that_span_two_sectors_replace_the_file)
     ck_assert_int_gt(replaced, 0);
     ck_assert_int_lt(replaced, 25);
 }
-END_TEST
 
-START_TEST(after_a_failed_flush_only_a_new_file_counts)
+TEST(after_a_failed_flush_only_a_new_file_counts)
 {
     save_whole(20, 10, 0);
     flush_error = rename_error = EIO;
@@ -176,18 +173,16 @@ START_TEST(after_a_failed_flush_only_a_new_file_counts)
     ck_assert_uint_eq(hs_store_saved(store), 2);
     assert_file_is(21, 21, 0);
 }
-END_TEST
 
-START_TEST(a_deleted_file_is_written_again)
+TEST(a_deleted_file_is_written_again)
 {
     save_whole(20, 10, 0);
     ck_assert_int_eq(unlink(path), 0);
     ck_assert(save_epochs(21, 21, 2));
     assert_file_is(21, 21, 0);
 }
-END_TEST
 
-START_TEST(a_vote_in_an_edited_file_waits_for_a_whole_topology)
+TEST(a_vote_in_an_edited_file_waits_for_a_whole_topology)
 {
     save_whole(20, 10, 0);
     ck_assert_int_eq(truncate(path, 10), 0);
@@ -196,14 +191,13 @@ START_TEST(a_vote_in_an_edited_file_waits_for_a_whole_topology)
     ck_assert(hs_store_flush(store));
     assert_file_is(21, 21, 0);
 }
-END_TEST
 
 static void vote(void)
 {
     hs_store_submit_epochs(store, 21, 21, 3);
 }
 
-START_TEST(a_vote_does_not_overtake_an_unsaved_topology)
+TEST(a_vote_does_not_overtake_an_unsaved_topology, .loops = 2)
 {
     save_whole(20, 10, 0);
     hs_store_submit(store, topology(20, 10, 5), 2, false);
@@ -219,7 +213,6 @@ START_TEST(a_vote_does_not_overtake_an_unsaved_topology)
     ck_assert_uint_eq(hs_store_saved(store), 3);
     assert_file_is(21, 21, 5);
 }
-END_TEST
 
 static struct hs_topo *large_topology(uint32_t nodes_n)
 {
@@ -237,7 +230,7 @@ static struct hs_topo *large_topology(uint32_t nodes_n)
 }
 
 /* Each further node moves the vars line within its sector. */
-START_TEST(a_large_file_is_not_replaced_when_an_epoch_gains_digits)
+TEST(a_large_file_is_not_replaced_when_an_epoch_gains_digits)
 {
     const uint64_t epoch = INT64_MAX;
     for (uint32_t nodes_n = 500; nodes_n < 530; nodes_n++) {
@@ -263,22 +256,5 @@ START_TEST(a_large_file_is_not_replaced_when_an_epoch_gains_digits)
         hs_free(text);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("store_save");
-    TCase *tc = tcase_create("save");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_vote_is_one_write_and_one_flush);
-    tcase_add_test(tc, an_epoch_of_another_length_replaces_the_file_once);
-    tcase_add_test(tc, epochs_that_span_two_sectors_replace_the_file);
-    tcase_add_test(tc, after_a_failed_flush_only_a_new_file_counts);
-    tcase_add_test(tc, a_deleted_file_is_written_again);
-    tcase_add_test(tc, a_vote_in_an_edited_file_waits_for_a_whole_topology);
-    tcase_add_loop_test(tc, a_vote_does_not_overtake_an_unsaved_topology, 0, 2);
-    tcase_add_test(tc, a_large_file_is_not_replaced_when_an_epoch_gains_digits);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -92,7 +92,7 @@ static const char *open_store(void)
 }
 
 /* Or the node would begin anew, under another id. */
-START_TEST(a_file_that_cannot_be_read_is_not_taken_for_an_empty_one)
+TEST(a_file_that_cannot_be_read_is_not_taken_for_an_empty_one)
 {
     read_error = EIO;
     ck_assert_ptr_nonnull(strstr(open_store(), "Input/output error"));
@@ -102,9 +102,8 @@ START_TEST(a_file_that_cannot_be_read_is_not_taken_for_an_empty_one)
     read_error = EINTR;
     ck_assert_str_eq(open_store(), "");
 }
-END_TEST
 
-START_TEST(the_last_descriptor_is_not_enough_and_the_file_is_let_go)
+TEST(the_last_descriptor_is_not_enough_and_the_file_is_let_go)
 {
     struct rlimit had, limit;
     int next = dup(0);
@@ -117,10 +116,9 @@ START_TEST(the_last_descriptor_is_not_enough_and_the_file_is_let_go)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &had), 0);
     ck_assert_str_eq(open_store(), "");
 }
-END_TEST
 
 /* In a container every process may have the same number. */
-START_TEST(what_an_earlier_process_of_our_number_left_is_swept)
+TEST(what_an_earlier_process_of_our_number_left_is_swept)
 {
     char name[64];
 
@@ -129,10 +127,9 @@ START_TEST(what_an_earlier_process_of_our_number_left_is_swept)
     ck_assert_str_eq(open_store(), "");
     ck_assert(!exists(name));
 }
-END_TEST
 
 /* Another process has the number 1 now, and it does not hold the lock. */
-START_TEST(a_leftover_is_swept_whoever_has_its_number_and_an_unlisted_folder_opens)
+TEST(a_leftover_is_swept_whoever_has_its_number_and_an_unlisted_folder_opens)
 {
     bool root = geteuid() == 0;
 
@@ -150,7 +147,6 @@ START_TEST(a_leftover_is_swept_whoever_has_its_number_and_an_unlisted_folder_ope
     if (root)
         ck_assert_int_eq(setresuid(0, 0, 0), 0);
 }
-END_TEST
 
 static int remove_once(int fd)
 {
@@ -162,7 +158,7 @@ static int remove_once(int fd)
     return store_io_real.lock(fd);
 }
 
-START_TEST(what_a_newer_server_wrote_of_a_node_stays_as_long_as_the_node)
+TEST(what_a_newer_server_wrote_of_a_node_stays_as_long_as_the_node)
 {
     static const char newer[] =
         "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000@17000,,new=a,er=b myself,master - "
@@ -193,9 +189,8 @@ START_TEST(what_a_newer_server_wrote_of_a_node_stays_as_long_as_the_node)
     hs_store_close(s);
     hs_wake_fini(&owner);
 }
-END_TEST
 
-START_TEST(a_file_removed_before_its_lock_is_made_again)
+TEST(a_file_removed_before_its_lock_is_made_again)
 {
     struct store_io io = store_io_real;
 
@@ -204,10 +199,9 @@ START_TEST(a_file_removed_before_its_lock_is_made_again)
     ck_assert(exists("nodes.conf"));
     store_file_close(&file);
 }
-END_TEST
 
 /* It may lead to a volume, and the directory that has it may not outlive a container. */
-START_TEST(a_link_stays_one_and_its_file_is_replaced_where_that_is)
+TEST(a_link_stays_one_and_its_file_is_replaced_where_that_is)
 {
     char volume[PATH_MAX + 8], target[PATH_MAX + 32];
     const char *step;
@@ -226,7 +220,6 @@ START_TEST(a_link_stays_one_and_its_file_is_replaced_where_that_is)
     ck_assert_int_eq(store_file_open(&other, &store_io_real, target), -EWOULDBLOCK);
     store_file_close(&file);
 }
-END_TEST
 
 static int refuse(const char *p, int flags, mode_t mode)
 {
@@ -235,7 +228,7 @@ static int refuse(const char *p, int flags, mode_t mode)
     return -1;
 }
 
-START_TEST(the_directory_of_a_file_in_the_root_is_the_root)
+TEST(the_directory_of_a_file_in_the_root_is_the_root)
 {
     struct store_io io = store_io_real;
 
@@ -243,21 +236,5 @@ START_TEST(the_directory_of_a_file_in_the_root_is_the_root)
     ck_assert_int_eq(store_file_open(&file, &io, "/nodes.conf"), -EACCES);
     ck_assert_str_eq(file.dir, "/");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("store_start");
-    TCase *tc = tcase_create("start");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_file_that_cannot_be_read_is_not_taken_for_an_empty_one);
-    tcase_add_test(tc, the_last_descriptor_is_not_enough_and_the_file_is_let_go);
-    tcase_add_test(tc, what_an_earlier_process_of_our_number_left_is_swept);
-    tcase_add_test(tc, a_leftover_is_swept_whoever_has_its_number_and_an_unlisted_folder_opens);
-    tcase_add_test(tc, what_a_newer_server_wrote_of_a_node_stays_as_long_as_the_node);
-    tcase_add_test(tc, a_file_removed_before_its_lock_is_made_again);
-    tcase_add_test(tc, a_link_stays_one_and_its_file_is_replaced_where_that_is);
-    tcase_add_test(tc, the_directory_of_a_file_in_the_root_is_the_root);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -4,7 +4,7 @@
 
 #include <glob.h>
 
-START_TEST(what_every_stock_version_wrote_loads_and_survives_a_round_trip)
+TEST(what_every_stock_version_wrote_loads_and_survives_a_round_trip)
 {
     static char text[65536];
     glob_t found;
@@ -25,10 +25,9 @@ START_TEST(what_every_stock_version_wrote_loads_and_survives_a_round_trip)
     }
     globfree(&found);
 }
-END_TEST
 
 /* "8" may have been 8, 81 or 812: whichever it was, no vote is given again. */
-START_TEST(a_last_vote_without_its_end_is_taken_for_the_latest_that_can_be)
+TEST(a_last_vote_without_its_end_is_taken_for_the_latest_that_can_be)
 {
     struct hs_topo *t = must_parse(ME "vars currentEpoch 812 lastVoteEpoch 8");
     ck_assert_uint_eq(t->current_epoch, 812);
@@ -39,9 +38,8 @@ START_TEST(a_last_vote_without_its_end_is_taken_for_the_latest_that_can_be)
     assert_survives_a_round_trip(t);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(every_field_lands_where_it_belongs)
+TEST(every_field_lands_where_it_belongs)
 {
     struct hs_topo *t = must_parse(
         ID_B " ::1:7001@17001 slave,fail?,nofailover " ID_A " 5 6 7 disconnected\n" ID_A
@@ -85,9 +83,8 @@ START_TEST(every_field_lands_where_it_belongs)
     assert_survives_a_round_trip(t);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_node_only_mentioned_becomes_a_placeholder)
+TEST(a_node_only_mentioned_becomes_a_placeholder)
 {
     struct hs_topo *t = must_parse(ID_A " " ADDR " myself,slave " ID_B " 0 0 0 connected\n" VARS);
     ck_assert_uint_eq(t->nodes_n, 2);
@@ -97,9 +94,8 @@ START_TEST(a_node_only_mentioned_becomes_a_placeholder)
     assert_survives_a_round_trip(t);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(what_is_accepted_beyond_our_own_form)
+TEST(what_is_accepted_beyond_our_own_form)
 {
     static const char *const texts[] = {
         ID_A " 127.0.0.1:7000 myself,master - 0 0 7 connected\n" VARS, /* no bus port */
@@ -121,7 +117,6 @@ START_TEST(what_is_accepted_beyond_our_own_form)
         hs_topo_destroy(t);
     }
 }
-END_TEST
 
 /* One file, as editors leave it. */
 static const char *const saved[] = {
@@ -133,7 +128,7 @@ static const char *const saved[] = {
     "  " ID_A "\t" ADDR "  myself,master - 0 0 7 connected 0-99 \t\n \n" VARS " \t",
 };
 
-START_TEST(how_a_file_was_saved_does_not_change_what_it_says)
+TEST(how_a_file_was_saved_does_not_change_what_it_says, .loops = ROWS(saved))
 {
     struct hs_topo *plain = must_parse(ME VARS), *t = must_parse(saved[_i]);
     assert_same(plain, t);
@@ -141,9 +136,8 @@ START_TEST(how_a_file_was_saved_does_not_change_what_it_says)
     hs_topo_destroy(t);
     hs_topo_destroy(plain);
 }
-END_TEST
 
-START_TEST(of_two_claims_to_a_slot_the_first_line_wins)
+TEST(of_two_claims_to_a_slot_the_first_line_wins)
 {
     struct hs_topo *t = must_parse(ME ID_B " " ADDR " master - 0 0 8 connected 99-100\n" VARS);
     ck_assert_uint_eq(t->owner[99], 0);
@@ -151,9 +145,8 @@ START_TEST(of_two_claims_to_a_slot_the_first_line_wins)
     ck_assert_uint_eq(t->nodes[1].slots_n, 1);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_replica_has_its_masters_shard_whatever_its_line_says)
+TEST(a_replica_has_its_masters_shard_whatever_its_line_says)
 {
     static const char master[] =
         ID_A " " ADDR ",,shard-id=" ID_C " myself,master - 0 0 7 connected\n";
@@ -172,9 +165,8 @@ START_TEST(a_replica_has_its_masters_shard_whatever_its_line_says)
         hs_topo_destroy(t);
     }
 }
-END_TEST
 
-START_TEST(a_flag_of_a_newer_server_is_left_out_and_told_of)
+TEST(a_flag_of_a_newer_server_is_left_out_and_told_of)
 {
     struct hs_topo *t =
         must_parse(ID_A " " ADDR " myself,master,draining - 0 0 7 connected 0-5\n" ID_B " " ADDR
@@ -185,23 +177,4 @@ START_TEST(a_flag_of_a_newer_server_is_left_out_and_told_of)
     assert_survives_a_round_trip(t);
     ck_assert_str_eq(err.text, "");
     hs_topo_destroy(t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("store_text");
-    TCase *tc = tcase_create("text");
-    tcase_add_test(tc, what_every_stock_version_wrote_loads_and_survives_a_round_trip);
-    tcase_add_test(tc, a_last_vote_without_its_end_is_taken_for_the_latest_that_can_be);
-    tcase_add_test(tc, every_field_lands_where_it_belongs);
-    tcase_add_test(tc, a_node_only_mentioned_becomes_a_placeholder);
-    tcase_add_test(tc, what_is_accepted_beyond_our_own_form);
-    tcase_add_loop_test(tc, how_a_file_was_saved_does_not_change_what_it_says, 0,
-                        (int)(sizeof(saved) / sizeof(saved[0])));
-    tcase_add_test(tc, of_two_claims_to_a_slot_the_first_line_wins);
-    tcase_add_test(tc, a_replica_has_its_masters_shard_whatever_its_line_says);
-    tcase_add_test(tc, a_flag_of_a_newer_server_is_left_out_and_told_of);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

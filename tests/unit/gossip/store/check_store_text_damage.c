@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
-START_TEST(no_file_that_was_cut_short_before_its_last_vote_is_accepted)
+TEST(no_file_that_was_cut_short_before_its_last_vote_is_accepted)
 {
     static char text[65536];
     size_t n =
@@ -11,9 +11,8 @@ START_TEST(no_file_that_was_cut_short_before_its_last_vote_is_accepted)
     for (size_t cut = 0; cut < n - 1; cut++)
         ck_assert_msg(hs_nodesconf_parse(text, cut, NOW_MS, &err) == NULL, "cut at %zu", cut);
 }
-END_TEST
 
-START_TEST(text_in_utf_16_loads)
+TEST(text_in_utf_16_loads)
 {
     static const char *const marks[] = {"\xff\xfe", "\xfe\xff", ""};
     static const char ascii[] = ME VARS;
@@ -30,7 +29,6 @@ START_TEST(text_in_utf_16_loads)
         hs_topo_destroy(t);
     }
 }
-END_TEST
 
 static const struct {
     const char *text;
@@ -108,16 +106,15 @@ static const struct {
     {ME_TO("\"127.0.0.1:7000@17000", "") VARS, 1, "unbalanced quotes"},
 };
 
-START_TEST(every_way_to_be_broken_names_its_line_and_its_reason)
+TEST(every_way_to_be_broken_names_its_line_and_its_reason, .loops = ROWS(broken))
 {
     ck_assert_msg(parse(broken[_i].text) == NULL, "accepted: %s", broken[_i].text);
     ck_assert_msg(strstr(err.text, broken[_i].words) != NULL, "'%s' does not say '%s'", err.text,
                   broken[_i].words);
     ck_assert_uint_eq(err.line, broken[_i].line);
 }
-END_TEST
 
-START_TEST(a_file_of_zeroes_is_called_unwritten)
+TEST(a_file_of_zeroes_is_called_unwritten)
 {
     char text[512] = {0};
     ck_assert_ptr_null(hs_nodesconf_parse(text, sizeof(text), NOW_MS, &err));
@@ -127,16 +124,14 @@ START_TEST(a_file_of_zeroes_is_called_unwritten)
     ck_assert_ptr_null(hs_nodesconf_parse(text, sizeof(text), NOW_MS, &err));
     ck_assert_uint_eq(err.line, 2);
 }
-END_TEST
 
-START_TEST(a_message_has_no_control_characters)
+TEST(a_message_has_no_control_characters)
 {
     ck_assert_ptr_null(parse(ME_TO(ADDR, " \033[31m") VARS));
     ck_assert_ptr_nonnull(strstr(err.text, "'?[31m'"));
 }
-END_TEST
 
-START_TEST(what_no_file_of_ours_can_hold_is_refused_before_it_is_read)
+TEST(what_no_file_of_ours_can_hold_is_refused_before_it_is_read)
 {
     static char text[2600];
 
@@ -149,20 +144,4 @@ START_TEST(what_no_file_of_ours_can_hold_is_refused_before_it_is_read)
     ck_assert_ptr_nonnull(strstr(err.text, "address field is too long"));
     ck_assert_ptr_null(parse(ME_TO("\"10.0.0.1\\x00:7000@17000\"", "") VARS));
     ck_assert_ptr_nonnull(strstr(err.text, "address field is too long"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("store_text_damage");
-    TCase *tc = tcase_create("text");
-    tcase_add_test(tc, no_file_that_was_cut_short_before_its_last_vote_is_accepted);
-    tcase_add_test(tc, text_in_utf_16_loads);
-    tcase_add_loop_test(tc, every_way_to_be_broken_names_its_line_and_its_reason, 0,
-                        (int)(sizeof(broken) / sizeof(broken[0])));
-    tcase_add_test(tc, a_file_of_zeroes_is_called_unwritten);
-    tcase_add_test(tc, a_message_has_no_control_characters);
-    tcase_add_test(tc, what_no_file_of_ours_can_hold_is_refused_before_it_is_read);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

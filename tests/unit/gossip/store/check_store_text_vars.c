@@ -14,7 +14,7 @@ static void assert_written_as(struct hs_topo *t, const char *expected)
     hs_topo_destroy(t);
 }
 
-START_TEST(a_drain_is_read_and_written_unless_its_value_is_zero)
+TEST(a_drain_is_read_and_written_unless_its_value_is_zero)
 {
     struct hs_topo *t = must_parse(ME EPOCHS " hearsayDrained 1\n");
 
@@ -24,9 +24,8 @@ START_TEST(a_drain_is_read_and_written_unless_its_value_is_zero)
     ck_assert(!t->nodes[0].is_drained);
     assert_written_as(t, ME VARS);
 }
-END_TEST
 
-START_TEST(the_last_stream_is_read_and_written)
+TEST(the_last_stream_is_read_and_written)
 {
     static const char text[] = ME EPOCHS " hearsayStream 11,22,33,44\n";
     struct hs_topo *t = must_parse(text);
@@ -37,56 +36,36 @@ START_TEST(the_last_stream_is_read_and_written)
     ck_assert_uint_eq(t->last_stream.last_ms, 44);
     assert_written_as(t, text);
 }
-END_TEST
 
 static const char *const damaged_streams[] = {"11,22,33", "11,22,,44", "11,22,33,x", "-1,2,3,4"};
 
-START_TEST(a_damaged_last_stream_is_dropped)
+TEST(a_damaged_last_stream_is_dropped, .loops = 4)
 {
     char text[256];
 
     snprintf(text, sizeof(text), ME EPOCHS " hearsayStream %s\n", damaged_streams[_i]);
     assert_written_as(must_parse(text), ME VARS);
 }
-END_TEST
 
-START_TEST(an_unknown_variable_that_cannot_be_kept_does_not_displace_the_others)
+TEST(an_unknown_variable_that_cannot_be_kept_does_not_displace_the_others)
 {
     char text[2048];
 
     snprintf(text, sizeof(text), ME EPOCHS " a 1 long %01024d delete \x7f b 2\n", 0);
     assert_written_as(must_parse(text), ME EPOCHS " a 1 b 2\n");
 }
-END_TEST
 
-START_TEST(an_unterminated_vars_line_must_end_with_the_last_vote)
+TEST(an_unterminated_vars_line_must_end_with_the_last_vote)
 {
     ck_assert_ptr_null(parse(ME "vars currentEpoch 9 newer 8"));
     ck_assert_ptr_nonnull(strstr(err.text, "middle of a line"));
 }
-END_TEST
 
-START_TEST(several_repairs_are_reported_in_one_message)
+TEST(several_repairs_are_reported_in_one_message)
 {
     struct hs_topo *t = must_parse(ID_A " " ADDR " myself,master,new - 0 0 7 connected\n" EPOCHS);
 
     ck_assert_ptr_nonnull(
         strstr(err.text, "up to epoch 9; 1 flags of a newer server were ignored ('new')"));
     hs_topo_destroy(t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("store_text_vars");
-    TCase *tc = tcase_create("text_vars");
-
-    tcase_add_test(tc, a_drain_is_read_and_written_unless_its_value_is_zero);
-    tcase_add_test(tc, the_last_stream_is_read_and_written);
-    tcase_add_loop_test(tc, a_damaged_last_stream_is_dropped, 0, 4);
-    tcase_add_test(tc, an_unknown_variable_that_cannot_be_kept_does_not_displace_the_others);
-    tcase_add_test(tc, an_unterminated_vars_line_must_end_with_the_last_vote);
-    tcase_add_test(tc, several_repairs_are_reported_in_one_message);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
-START_TEST(each_name_after_the_address_survives_alone)
+TEST(each_name_after_the_address_survives_alone)
 {
     static const char *const fields[] = {
         "client-ipv4=1.2.3.4",  "client-ipv6=::1",      "tls-port=7005",
@@ -21,9 +21,8 @@ START_TEST(each_name_after_the_address_survives_alone)
         hs_topo_destroy(t);
     }
 }
-END_TEST
 
-START_TEST(a_time_before_1970_is_read_but_not_written)
+TEST(a_time_before_1970_is_read_but_not_written)
 {
     struct hs_topo *t = must_parse(ME ID_B " " ADDR " master - -5000 -6000 7 connected\n" VARS);
     size_t n;
@@ -34,9 +33,8 @@ START_TEST(a_time_before_1970_is_read_but_not_written)
     hs_free(text);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_stored_name_that_is_no_text_counts_as_none)
+TEST(a_stored_name_that_is_no_text_counts_as_none)
 {
     struct hs_topo *t =
         must_parse(ME_TO(ADDR ",,nodename=K\xf6ln,availability-zone=\xfc", "") VARS);
@@ -44,9 +42,8 @@ START_TEST(a_stored_name_that_is_no_text_counts_as_none)
     ck_assert_str_eq(t->nodes[0].zone, "");
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(what_a_newer_server_says_of_the_whole_is_kept)
+TEST(what_a_newer_server_says_of_the_whole_is_kept)
 {
     static const char text[] = ME "vars currentEpoch 9 lastVoteEpoch 8 newVar 5 other x\n";
     struct hs_topo *t = must_parse(text);
@@ -56,9 +53,8 @@ START_TEST(what_a_newer_server_says_of_the_whole_is_kept)
     hs_free(again);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(own_tags_are_in_the_vars_line)
+TEST(own_tags_are_in_the_vars_line)
 {
     static const char text[] = ME "vars currentEpoch 9 lastVoteEpoch 8 hearsayTags "
                                   "a%3Dx%20%22%0A hearsayConfiguredTags b%3D%0A newer 1\n";
@@ -74,9 +70,8 @@ START_TEST(own_tags_are_in_the_vars_line)
     ck_assert_uint_eq(err.line, 2);
     ck_assert_ptr_nonnull(strstr(err.text, "not a set of tags"));
 }
-END_TEST
 
-START_TEST(a_field_with_nothing_to_say_is_left_out)
+TEST(a_field_with_nothing_to_say_is_left_out)
 {
     struct hs_topo *t = must_parse(ME_TO(ADDR ",,tls-port=0", " 0-99") VARS);
     size_t n;
@@ -85,9 +80,8 @@ START_TEST(a_field_with_nothing_to_say_is_left_out)
     hs_free(text);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_name_no_loader_could_read_is_left_out)
+TEST(a_name_no_loader_could_read_is_left_out)
 {
     struct hs_topo *t = must_parse(ME VARS);
     t->nodes[0].nodename = "my node";
@@ -105,9 +99,8 @@ START_TEST(a_name_no_loader_could_read_is_left_out)
     hs_free(text);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_node_in_handshake_is_not_written)
+TEST(a_node_in_handshake_is_not_written)
 {
     struct hs_topo *t = must_parse(ME ID_B " " ADDR " master - 0 0 0 connected\n" VARS);
     t->nodes[1].flags |= HS_NODE_HANDSHAKE;
@@ -117,9 +110,8 @@ START_TEST(a_node_in_handshake_is_not_written)
     hs_free(text);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(the_largest_file_fits_its_bounds)
+TEST(the_largest_file_fits_its_bounds)
 {
     enum { NODES = 3000 };
     static char name[HS_HOSTNAME_MAX + 1];
@@ -157,22 +149,4 @@ START_TEST(the_largest_file_fits_its_bounds)
         t->nodes[i].ping_sent_ms = t->nodes[i].pong_received_ms = NOW_MS;
     assert_survives_a_round_trip(t);
     hs_topo_destroy(t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("store_text_write");
-    TCase *tc = tcase_create("text");
-    tcase_add_test(tc, each_name_after_the_address_survives_alone);
-    tcase_add_test(tc, what_a_newer_server_says_of_the_whole_is_kept);
-    tcase_add_test(tc, a_time_before_1970_is_read_but_not_written);
-    tcase_add_test(tc, a_stored_name_that_is_no_text_counts_as_none);
-    tcase_add_test(tc, own_tags_are_in_the_vars_line);
-    tcase_add_test(tc, a_field_with_nothing_to_say_is_left_out);
-    tcase_add_test(tc, a_name_no_loader_could_read_is_left_out);
-    tcase_add_test(tc, a_node_in_handshake_is_not_written);
-    tcase_add_test(tc, the_largest_file_fits_its_bounds);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

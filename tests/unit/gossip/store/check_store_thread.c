@@ -156,7 +156,7 @@ static void teardown(void)
     ck_assert_int_eq(rmdir(dir), 0);
 }
 
-START_TEST(a_synchronous_save_is_on_disk_when_it_is_reported)
+TEST(a_synchronous_save_is_on_disk_when_it_is_reported)
 {
     start();
     for (uint64_t seq = 1; seq <= 20; seq++) {
@@ -166,7 +166,6 @@ START_TEST(a_synchronous_save_is_on_disk_when_it_is_reported)
     }
     ck_assert_uint_eq(hs_store_failures(store), 0);
 }
-END_TEST
 
 static atomic_uint asked_runs;
 
@@ -189,7 +188,7 @@ static void wait_asked(uint64_t n)
     }
 }
 
-START_TEST(what_is_asked_for_runs_on_the_thread_between_saves)
+TEST(what_is_asked_for_runs_on_the_thread_between_saves)
 {
     start();
     for (uint64_t n = 1; n <= 20; n++) {
@@ -203,7 +202,6 @@ START_TEST(what_is_asked_for_runs_on_the_thread_between_saves)
     stop(); /* also what was asked for last */
     ck_assert_uint_eq(atomic_load(&asked_runs), 21);
 }
-END_TEST
 
 static void ask_again(void *ctx)
 {
@@ -216,7 +214,7 @@ static void stop_it(void *ctx)
 }
 
 /* Between its look for something to do and its sleep there is a moment. */
-START_TEST(what_comes_while_the_thread_is_busy_does_not_wait_for_the_next_ring)
+TEST(what_comes_while_the_thread_is_busy_does_not_wait_for_the_next_ring)
 {
     start();
     hs_store_ask(store, ask_again, &asked_runs);
@@ -226,9 +224,8 @@ START_TEST(what_comes_while_the_thread_is_busy_does_not_wait_for_the_next_ring)
     pthread_join(thread, NULL);
     running = false;
 }
-END_TEST
 
-START_TEST(of_several_submissions_the_newest_is_saved_and_sync_carries_over)
+TEST(of_several_submissions_the_newest_is_saved_and_sync_carries_over)
 {
     hs_store_submit(store, topology(1), 1, true);
     hs_store_submit(store, topology(2), 2, false);
@@ -238,9 +235,8 @@ START_TEST(of_several_submissions_the_newest_is_saved_and_sync_carries_over)
     ck_assert_uint_eq(on_disk(), 2);
     ck_assert_int_eq(atomic_load(&renames), 1);
 }
-END_TEST
 
-START_TEST(saves_nothing_waits_for_are_coalesced)
+TEST(saves_nothing_waits_for_are_coalesced)
 {
     start();
     int64_t begun = now_ms();
@@ -252,11 +248,10 @@ START_TEST(saves_nothing_waits_for_are_coalesced)
     int64_t periods = (now_ms() - begun) / 100;
     ck_assert_int_le(atomic_load(&renames), (int)periods + 2);
 }
-END_TEST
 
 /* Without sync the second save would be 100 ms after the first. Of a few times one has
  * to be sooner: a machine that is busy with something else may be slow in some. */
-START_TEST(a_synchronous_save_does_not_wait_its_turn)
+TEST(a_synchronous_save_does_not_wait_its_turn)
 {
     int64_t least_ms = INT64_MAX;
     start();
@@ -271,9 +266,8 @@ START_TEST(a_synchronous_save_does_not_wait_its_turn)
     }
     ck_assert_int_lt(least_ms, 90);
 }
-END_TEST
 
-START_TEST(a_full_disk_is_retried_until_it_is_not)
+TEST(a_full_disk_is_retried_until_it_is_not)
 {
     char why[256];
     int64_t begun = now_ms();
@@ -296,9 +290,8 @@ START_TEST(a_full_disk_is_retried_until_it_is_not)
     hs_store_error(store, why, sizeof(why));
     ck_assert_str_eq(why, "");
 }
-END_TEST
 
-START_TEST(a_flush_saves_before_the_thread_runs_and_says_if_it_could_not)
+TEST(a_flush_saves_before_the_thread_runs_and_says_if_it_could_not)
 {
     hs_store_submit(store, topology(1), 1, true);
     atomic_store(&disk_error, ENOSPC);
@@ -309,9 +302,8 @@ START_TEST(a_flush_saves_before_the_thread_runs_and_says_if_it_could_not)
     ck_assert_uint_eq(on_disk(), 1);
     ck_assert_uint_eq(hs_store_saved(store), 1);
 }
-END_TEST
 
-START_TEST(a_failed_save_gives_way_to_a_newer_one_and_is_no_less_urgent)
+TEST(a_failed_save_gives_way_to_a_newer_one_and_is_no_less_urgent, .loops = 4)
 {
     hs_store_submit(store, topology(1), 1, (_i & 1) != 0);
     while_saving = topology(9);
@@ -325,9 +317,8 @@ START_TEST(a_failed_save_gives_way_to_a_newer_one_and_is_no_less_urgent)
     ck_assert_uint_eq(on_disk(), 9);
     ck_assert(hs_store_flush(store)); /* nothing is left to do */
 }
-END_TEST
 
-START_TEST(stopping_writes_what_is_left)
+TEST(stopping_writes_what_is_left)
 {
     start();
     hs_store_submit(store, topology(1), 1, true);
@@ -337,10 +328,9 @@ START_TEST(stopping_writes_what_is_left)
     ck_assert_uint_eq(hs_store_saved(store), 2);
     ck_assert_uint_eq(on_disk(), 2);
 }
-END_TEST
 
 /* It would be a second until the next attempt. Of a few times one has to be sooner. */
-START_TEST(stopping_does_not_wait_for_a_broken_disk)
+TEST(stopping_does_not_wait_for_a_broken_disk)
 {
     int64_t least_ms = INT64_MAX;
     atomic_store(&disk_error, EROFS);
@@ -357,9 +347,8 @@ START_TEST(stopping_does_not_wait_for_a_broken_disk)
     ck_assert_int_lt(least_ms, 500);
     ck_assert_uint_eq(hs_store_saved(store), 0);
 }
-END_TEST
 
-START_TEST(what_was_saved_is_what_the_next_start_reads)
+TEST(what_was_saved_is_what_the_next_start_reads)
 {
     struct hs_topo *boot;
     char why[512];
@@ -374,26 +363,5 @@ START_TEST(what_was_saved_is_what_the_next_start_reads)
     ck_assert_uint_eq(boot->current_epoch, 77);
     hs_topo_destroy(boot);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("store_thread");
-    TCase *tc = tcase_create("thread");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_synchronous_save_is_on_disk_when_it_is_reported);
-    tcase_add_test(tc, what_is_asked_for_runs_on_the_thread_between_saves);
-    tcase_add_test(tc, what_comes_while_the_thread_is_busy_does_not_wait_for_the_next_ring);
-    tcase_add_test(tc, of_several_submissions_the_newest_is_saved_and_sync_carries_over);
-    tcase_add_test(tc, saves_nothing_waits_for_are_coalesced);
-    tcase_add_test(tc, a_synchronous_save_does_not_wait_its_turn);
-    tcase_add_test(tc, a_full_disk_is_retried_until_it_is_not);
-    tcase_add_test(tc, a_flush_saves_before_the_thread_runs_and_says_if_it_could_not);
-    tcase_add_loop_test(tc, a_failed_save_gives_way_to_a_newer_one_and_is_no_less_urgent, 0, 4);
-    tcase_add_test(tc, stopping_writes_what_is_left);
-    tcase_add_test(tc, stopping_does_not_wait_for_a_broken_disk);
-    tcase_add_test(tc, what_was_saved_is_what_the_next_start_reads);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -191,7 +191,7 @@ static void change(uint32_t member, uint32_t version)
     core.version++;
 }
 
-START_TEST(a_cluster_topology_is_only_refreshed_while_the_core_is_unchanged)
+TEST(a_cluster_topology_is_only_refreshed_while_the_core_is_unchanged)
 {
     ck_assert_int_eq(publish(), WHOLE);
     ck_assert_str_eq(seen->lone_ip, "10.0.0.1");
@@ -200,9 +200,8 @@ START_TEST(a_cluster_topology_is_only_refreshed_while_the_core_is_unchanged)
     core.version++;
     ck_assert_int_eq(publish(), WHOLE);
 }
-END_TEST
 
-START_TEST(a_fleet_topology_is_patched_only_from_the_last_filled_topology)
+TEST(a_fleet_topology_is_patched_only_from_the_last_filled_topology)
 {
     core.is_fleet = true;
     ck_assert_int_eq(publish(), PLACED);
@@ -216,9 +215,8 @@ START_TEST(a_fleet_topology_is_patched_only_from_the_last_filled_topology)
     core.refuses_patch = true;
     ck_assert_int_eq(publish(), PLACED);
 }
-END_TEST
 
-START_TEST(patches_end_once_their_texts_exceed_the_spare_bytes)
+TEST(patches_end_once_their_texts_exceed_the_spare_bytes)
 {
     core.is_fleet = true;
     core.padding_n = 400;
@@ -230,9 +228,8 @@ START_TEST(patches_end_once_their_texts_exceed_the_spare_bytes)
     ck_assert_int_eq(publish(), PATCHED);
     ck_assert_int_eq(publish(), PLACED);
 }
-END_TEST
 
-START_TEST(a_topology_has_a_quarter_of_headroom_and_grows_when_that_is_used_up)
+TEST(a_topology_has_a_quarter_of_headroom_and_grows_when_that_is_used_up, .loops = 3)
 {
     static const uint32_t sizes[][2] = {{400, 500}, {500, 500}, {501, 626}, {16000, 16384}};
     for (size_t i = 0; i < (_i < 2 ? 4 : 3); i++) {
@@ -243,7 +240,6 @@ START_TEST(a_topology_has_a_quarter_of_headroom_and_grows_when_that_is_used_up)
         ck_assert_uint_eq(room[_i], sizes[i][1]);
     }
 }
-END_TEST
 
 static void ck_catalog_has(const uint32_t chosen[MEMBERS])
 {
@@ -261,7 +257,7 @@ static void ck_catalog_has(const uint32_t chosen[MEMBERS])
 }
 
 /* Before every seventh topology, an attempt may fail at some allocation. */
-START_TEST(every_topology_lists_the_instances_that_the_core_has)
+TEST(every_topology_lists_the_instances_that_the_core_has, .loops = 3)
 {
     uint32_t chosen[MEMBERS];
     struct hs_prng prng;
@@ -285,9 +281,8 @@ START_TEST(every_topology_lists_the_instances_that_the_core_has)
         ck_catalog_has(chosen);
     }
 }
-END_TEST
 
-START_TEST(the_builder_is_due_at_its_earliest_deadline)
+TEST(the_builder_is_due_at_its_earliest_deadline)
 {
     int64_t start_ms = clocks.mono.ms;
     ck_assert_int_eq(hs_topo_builder_due_ms(builder), INT64_MAX);
@@ -302,9 +297,8 @@ START_TEST(the_builder_is_due_at_its_earliest_deadline)
     ck_assert(hs_topo_builder_advance(builder, (hs_mono){start_ms + 2000}));
     ck_assert_int_eq(hs_topo_builder_due_ms(builder), start_ms + 2250);
 }
-END_TEST
 
-START_TEST(each_lost_link_repeats_a_request_once)
+TEST(each_lost_link_repeats_a_request_once)
 {
     change(1, 0);
     publish();
@@ -314,22 +308,5 @@ START_TEST(each_lost_link_repeats_a_request_once)
         ck_assert_uint_eq(core.asks_n, 1 + core.links_lost_n);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo_builder");
-    TCase *tc = tcase_create("all");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_cluster_topology_is_only_refreshed_while_the_core_is_unchanged);
-    tcase_add_test(tc, a_fleet_topology_is_patched_only_from_the_last_filled_topology);
-    tcase_add_test(tc, patches_end_once_their_texts_exceed_the_spare_bytes);
-    tcase_add_loop_test(tc, a_topology_has_a_quarter_of_headroom_and_grows_when_that_is_used_up, 0,
-                        3);
-    tcase_add_loop_test(tc, every_topology_lists_the_instances_that_the_core_has, 0, 3);
-    tcase_add_test(tc, the_builder_is_due_at_its_earliest_deadline);
-    tcase_add_test(tc, each_lost_link_repeats_a_request_once);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down, .timeout_s = 60);

@@ -26,7 +26,7 @@ static void is_requested(uint32_t version, struct hs_link link)
                                       .number = versions[version]->hash});
 }
 
-START_TEST(the_pause_after_a_round_of_four_requests_grows_to_two_seconds_and_then_to_sixteen)
+TEST(the_pause_after_a_round_of_four_requests_grows_to_two_seconds_and_then_to_sixteen)
 {
     static const int64_t pauses_ms[] = {250, 500, 1000};
     wait_for(1);
@@ -40,9 +40,8 @@ START_TEST(the_pause_after_a_round_of_four_requests_grows_to_two_seconds_and_the
         pass(1);
     }
 }
-END_TEST
 
-START_TEST(a_new_summary_of_a_reachable_member_ends_the_pause)
+TEST(a_new_summary_of_a_reachable_member_ends_the_pause, .loops = 2)
 {
     is_failed[1] = _i == 1;
     announce(1, 0, HS_CHECK_PASSED);
@@ -53,9 +52,8 @@ START_TEST(a_new_summary_of_a_reachable_member_ends_the_pause)
     run(1);
     ck_assert_uint_eq(asks_n, _i == 0 ? 9 : 8);
 }
-END_TEST
 
-START_TEST(a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_timers)
+TEST(a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_timers)
 {
     wait_for(versions[0]->hash);
     pass(0);
@@ -74,9 +72,8 @@ START_TEST(a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_tim
     pass(1);
     ck_assert_uint_eq(asked_n[2], 3);
 }
-END_TEST
 
-START_TEST(at_most_32_requests_await_their_replies)
+TEST(at_most_32_requests_await_their_replies)
 {
     for (uint32_t k = 0; k < VERSIONS; k++)
         wait_for(versions[k]->hash);
@@ -91,9 +88,8 @@ START_TEST(at_most_32_requests_await_their_replies)
     pass(REPLY_MS); /* the others pause after their second round */
     ck_assert_uint_eq(asked_n[33], 1);
 }
-END_TEST
 
-START_TEST(nothing_is_sent_while_the_caller_has_no_room)
+TEST(nothing_is_sent_while_the_caller_has_no_room)
 {
     fetching_add(v, versions[1]);
     wait_for(versions[0]->hash);
@@ -107,9 +103,8 @@ START_TEST(nothing_is_sent_while_the_caller_has_no_room)
     ck_assert(asks_n == 1 && sent_n[1] == 1);
     ck_assert(last_cmd.type == HS_CMD_DEFINITIONS_SEND && !last_cmd.definitions.is_for_all);
 }
-END_TEST
 
-START_TEST(an_arrival_is_reported_once_and_says_whether_members_share_it)
+TEST(an_arrival_is_reported_once_and_says_whether_members_share_it, .loops = 2)
 {
     announce(1, 0, HS_CHECK_PASSED);
     announce(_i == 0 ? 1 : 2, 0, HS_CHECK_PASSED);
@@ -118,9 +113,8 @@ START_TEST(an_arrival_is_reported_once_and_says_whether_members_share_it)
     ck_assert_int_eq(last_cmd.definitions.is_for_all, _i == 1);
     ck_assert(v->store.due_ms == 0 && v->store.wanted_n == 0 && hs_topo_builder_has_definitions(v));
 }
-END_TEST
 
-START_TEST(sixteen_different_links_get_a_relayed_reply_once_each)
+TEST(sixteen_different_links_get_a_relayed_reply_once_each, .loops = 2)
 {
     announce(1, 1, HS_CHECK_PASSED);
     for (uint32_t i = 0; i < 15 + (uint32_t)_i; i++) {
@@ -131,17 +125,15 @@ START_TEST(sixteen_different_links_get_a_relayed_reply_once_each)
     ck_assert_uint_eq(sent_n[0], _i == 0 ? 15 : 16);
     ck_assert_uint_eq(known_n, 0);
 }
-END_TEST
 
-START_TEST(a_request_about_a_stranger_is_not_relayed)
+TEST(a_request_about_a_stranger_is_not_relayed)
 {
     is_requested(0, (struct hs_link){1, 1});
     ck_assert(!arrives(0));
     ck_assert(asks_n == 0 && !hs_topo_builder_has_definitions(v));
 }
-END_TEST
 
-START_TEST(a_relayed_request_names_the_base_of_its_asker)
+TEST(a_relayed_request_names_the_base_of_its_asker)
 {
     uint8_t base[sizeof(uint64_t)];
     announce(1, 0, HS_CHECK_PASSED);
@@ -151,9 +143,8 @@ START_TEST(a_relayed_request_names_the_base_of_its_asker)
     ck_assert(asked_n[1] == 1 && last_data.n == sizeof(base));
     ck_assert_mem_eq(last_data.p, base, sizeof(base));
 }
-END_TEST
 
-START_TEST(unused_definitions_are_forgotten_after_ten_seconds)
+TEST(unused_definitions_are_forgotten_after_ten_seconds)
 {
     struct stored *e = wait_for(versions[0]->hash);
     arrives(0);
@@ -170,7 +161,6 @@ START_TEST(unused_definitions_are_forgotten_after_ten_seconds)
     ck_assert(!hs_topo_builder_has_definitions(v) && v->store.bytes == 0);
     ck_assert_ptr_null(fetching_find(&v->store, versions[0]->hash));
 }
-END_TEST
 
 static void offer(struct hs_definitions *d)
 {
@@ -178,7 +168,7 @@ static void offer(struct hs_definitions *d)
     ck_assert_int_eq(last_cmd.type, HS_CMD_SERVICES);
 }
 
-START_TEST(own_definitions_stay_for_ten_seconds_after_they_are_replaced)
+TEST(own_definitions_stay_for_ten_seconds_after_they_are_replaced)
 {
     struct hs_definitions *d = hs_definitions_create(versions[0]->fields);
     offer(d);
@@ -193,18 +183,16 @@ START_TEST(own_definitions_stay_for_ten_seconds_after_they_are_replaced)
     ck_assert(!hs_topo_builder_has_definitions(v));
     ck_assert(asks_n == 0 && known_n == 0);
 }
-END_TEST
 
-START_TEST(a_full_store_refuses_definitions)
+TEST(a_full_store_refuses_definitions, .loops = 2)
 {
     wait_for(versions[0]->hash);
     v->store.bytes = (256 << 20) - 1 + (size_t)_i;
     ck_assert_int_eq(arrives(0), _i == 0);
     ck_assert_uint_eq(hs_topo_builder_refused(v), _i == 1);
 }
-END_TEST
 
-START_TEST(the_store_wants_two_hashes_for_each_possible_node)
+TEST(the_store_wants_two_hashes_for_each_possible_node)
 {
     struct hs_node_id id = id_of(1);
     v->store.wanted_n = 2 * HS_NODES_MAX - 1;
@@ -213,10 +201,9 @@ START_TEST(the_store_wants_two_hashes_for_each_possible_node)
     ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
     ck_assert_uint_eq(hs_topo_builder_refused(v), 1);
 }
-END_TEST
 
 /* The hashes share a bucket. The first, the middle or the last request ends. */
-START_TEST(the_end_of_a_request_leaves_the_others_intact)
+TEST(the_end_of_a_request_leaves_the_others_intact, .loops = 3)
 {
     enum { STRIDE = 2 * BUCKETS };
     struct stored *all[] = {wait_for(1), wait_for(1 + STRIDE), wait_for(1 + 2 * STRIDE)};
@@ -230,29 +217,5 @@ START_TEST(the_end_of_a_request_leaves_the_others_intact)
     pass(REPLY_MS);
     ck_assert_uint_eq(asks_n, 5);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("builder definitions");
-    TCase *tc = tcase_create("all");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(
-        tc, the_pause_after_a_round_of_four_requests_grows_to_two_seconds_and_then_to_sixteen);
-    tcase_add_loop_test(tc, a_new_summary_of_a_reachable_member_ends_the_pause, 0, 2);
-    tcase_add_test(tc, a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_timers);
-    tcase_add_test(tc, at_most_32_requests_await_their_replies);
-    tcase_add_test(tc, nothing_is_sent_while_the_caller_has_no_room);
-    tcase_add_loop_test(tc, an_arrival_is_reported_once_and_says_whether_members_share_it, 0, 2);
-    tcase_add_loop_test(tc, sixteen_different_links_get_a_relayed_reply_once_each, 0, 2);
-    tcase_add_test(tc, a_request_about_a_stranger_is_not_relayed);
-    tcase_add_test(tc, a_relayed_request_names_the_base_of_its_asker);
-    tcase_add_test(tc, unused_definitions_are_forgotten_after_ten_seconds);
-    tcase_add_test(tc, own_definitions_stay_for_ten_seconds_after_they_are_replaced);
-    tcase_add_loop_test(tc, a_full_store_refuses_definitions, 0, 2);
-    tcase_add_test(tc, the_store_wants_two_hashes_for_each_possible_node);
-    tcase_add_loop_test(tc, the_end_of_a_request_leaves_the_others_intact, 0, 3);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down, .timeout_s = 60);

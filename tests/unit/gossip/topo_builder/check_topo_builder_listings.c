@@ -4,7 +4,7 @@
 #include "hearsay/deltas.h"
 #include "played_core.h"
 
-START_TEST(late_definitions_are_listed_with_their_own_last_results)
+TEST(late_definitions_are_listed_with_their_own_last_results)
 {
     announce(1, 0, HS_CHECK_PASSED);
     arrives(0);
@@ -20,9 +20,8 @@ START_TEST(late_definitions_are_listed_with_their_own_last_results)
     arrives(2);
     ck_lists(1, 3, HS_CHECK_CLOSED);
 }
-END_TEST
 
-START_TEST(a_full_backlog_keeps_its_oldest_summaries)
+TEST(a_full_backlog_keeps_its_oldest_summaries)
 {
     for (uint32_t k = 0; k < VERSIONS; k++)
         announce(1, k, HS_CHECK_REFUSED);
@@ -31,9 +30,8 @@ START_TEST(a_full_backlog_keeps_its_oldest_summaries)
     arrives(BACKLOG_MAX - 2);
     ck_lists(1, BACKLOG_MAX - 2, HS_CHECK_REFUSED);
 }
-END_TEST
 
-START_TEST(a_request_is_repeated_until_nobody_needs_it)
+TEST(a_request_is_repeated_until_nobody_needs_it)
 {
     announce(1, 0, HS_CHECK_PASSED);
     run(REPLY_MS - 1);
@@ -47,9 +45,8 @@ START_TEST(a_request_is_repeated_until_nobody_needs_it)
     ck_assert_uint_eq(asked_n[0], before_n);
     ck_assert(!hs_topo_builder_has_definitions(v));
 }
-END_TEST
 
-START_TEST(replaced_definitions_are_fetched_once_for_a_distant_asker)
+TEST(replaced_definitions_are_fetched_once_for_a_distant_asker, .loops = 2)
 {
     bool is_late = _i == 1;
     announce(1, 1, HS_CHECK_PASSED);
@@ -61,9 +58,8 @@ START_TEST(replaced_definitions_are_fetched_once_for_a_distant_asker)
     ck_assert_uint_eq(sent_n[0], !is_late);
     ck_lists(1, 1, HS_CHECK_PASSED);
 }
-END_TEST
 
-START_TEST(a_list_says_that_it_lacks_the_instances_of_a_reachable_member)
+TEST(a_list_says_that_it_lacks_the_instances_of_a_reachable_member)
 {
     publish();
     is_failed[2] = true;
@@ -77,9 +73,8 @@ START_TEST(a_list_says_that_it_lacks_the_instances_of_a_reachable_member)
     run(1);
     ck_assert_uint_eq(seen->outdated_n, 0);
 }
-END_TEST
 
-START_TEST(a_first_list_needs_some_instances_of_each_member_and_not_the_newest)
+TEST(a_first_list_needs_some_instances_of_each_member_and_not_the_newest)
 {
     announce(1, 0, HS_CHECK_PASSED);
     announce(1, 1, HS_CHECK_PASSED);
@@ -87,7 +82,6 @@ START_TEST(a_first_list_needs_some_instances_of_each_member_and_not_the_newest)
     arrives(0);
     ck_assert(seen->has_list);
 }
-END_TEST
 
 /* Member 3 never gets its definitions. */
 static const struct {
@@ -95,7 +89,7 @@ static const struct {
     int64_t ms;
 } waits[] = {{false, STALLED_MS}, {true, WAIT_MS}};
 
-START_TEST(only_a_first_listing_prolongs_the_wait_for_the_first_list)
+TEST(only_a_first_listing_prolongs_the_wait_for_the_first_list, .loops = 2)
 {
     enum { ARRIVAL_MS = STALLED_MS - 1000 };
     struct hs_services_summary s = {.hash = versions[2]->hash, .n = 1};
@@ -112,9 +106,8 @@ START_TEST(only_a_first_listing_prolongs_the_wait_for_the_first_list)
     ck_assert(seen->has_list);
     ck_assert_uint_eq(seen->outdated_n, 2);
 }
-END_TEST
 
-START_TEST(only_definitions_that_a_listing_waits_for_hasten_a_snapshot)
+TEST(only_definitions_that_a_listing_waits_for_hasten_a_snapshot)
 {
     struct hs_item request = {.type = HS_ITEM_DEFINITIONS_WANTED, .number = versions[1]->hash};
     announce(1, 0, HS_CHECK_PASSED);
@@ -124,9 +117,8 @@ START_TEST(only_definitions_that_a_listing_waits_for_hasten_a_snapshot)
     ck_assert(!arrives(1));
     ck_assert_uint_eq(sent_n[1], 1);
 }
-END_TEST
 
-START_TEST(only_a_first_request_names_the_listed_definitions)
+TEST(only_a_first_request_names_the_listed_definitions)
 {
     announce(1, 0, HS_CHECK_PASSED);
     ck_assert_uint_eq(last_data.n, 0);
@@ -138,14 +130,13 @@ START_TEST(only_a_first_request_names_the_listed_definitions)
     ck_assert_uint_eq(asked_n[1], 2);
     ck_assert_uint_eq(last_data.n, 0);
 }
-END_TEST
 
 /* Version 2 is not in the store, and version 3 is not what the summary names. */
 static const struct {
     uint32_t base, result;
 } deltas[] = {{0, 1}, {2, 1}, {0, 3}};
 
-START_TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash)
+TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash, .loops = 3)
 {
     static struct hs_field_buffer delta;
     announce(1, 0, HS_CHECK_PASSED);
@@ -156,10 +147,9 @@ START_TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash)
     ck_lists(1, _i == 0, HS_CHECK_PASSED);
     ck_assert_uint_eq(hs_topo_builder_refused(v), _i != 0);
 }
-END_TEST
 
 /* The asker names a stored base, an unknown base or none, before or after the arrival. */
-START_TEST(only_an_asker_with_a_known_base_gets_a_delta)
+TEST(only_an_asker_with_a_known_base_gets_a_delta, .loops = 6)
 {
     uint8_t base[sizeof(uint64_t)];
     bool is_early = _i / 3 == 1;
@@ -177,9 +167,8 @@ START_TEST(only_an_asker_with_a_known_base_gets_a_delta)
                       _i % 3 == 0 ? versions[0]->hash : 0);
     ck_assert(hs_fields_equal(hs_fields_of(&last_data), versions[1]->fields) == (_i % 3 != 0));
 }
-END_TEST
 
-START_TEST(a_summary_expires_ten_seconds_after_it_was_replaced)
+TEST(a_summary_expires_ten_seconds_after_it_was_replaced, .loops = 2)
 {
     announce(1, 0, HS_CHECK_PASSED);
     run(100);
@@ -189,9 +178,8 @@ START_TEST(a_summary_expires_ten_seconds_after_it_was_replaced)
     ck_assert_int_eq(arrives(0), _i == 0);
     ck_assert(arrives(1));
 }
-END_TEST
 
-START_TEST(a_waiting_member_keeps_its_last_instances_at_a_new_index)
+TEST(a_waiting_member_keeps_its_last_instances_at_a_new_index, .loops = 2)
 {
     struct hs_service s;
     if (_i == 0) {
@@ -209,9 +197,8 @@ START_TEST(a_waiting_member_keeps_its_last_instances_at_a_new_index)
     ck_assert_uint_eq(s.result, _i == 0 ? 3 : 0);
     ck_assert_ptr_null(hs_topo_listing(seen, 1));
 }
-END_TEST
 
-START_TEST(a_listing_is_replaced_only_if_its_definitions_or_results_change)
+TEST(a_listing_is_replaced_only_if_its_definitions_or_results_change)
 {
     announce(1, 0, HS_CHECK_PASSED);
     arrives(0);
@@ -224,9 +211,8 @@ START_TEST(a_listing_is_replaced_only_if_its_definitions_or_results_change)
     publish();
     ck_lists(1, 5, HS_CHECK_PASSED);
 }
-END_TEST
 
-START_TEST(a_summary_with_the_wrong_number_of_results_is_not_listed)
+TEST(a_summary_with_the_wrong_number_of_results_is_not_listed)
 {
     struct hs_services_summary s = {.hash = versions[0]->hash, .n = 2};
     hs_services_put_summary(summaries[1], &s);
@@ -235,9 +221,8 @@ START_TEST(a_summary_with_the_wrong_number_of_results_is_not_listed)
     publish();
     ck_assert_ptr_null(hs_topo_listing(seen, 1));
 }
-END_TEST
 
-START_TEST(a_late_listing_is_outdated_from_the_next_summary_on)
+TEST(a_late_listing_is_outdated_from_the_next_summary_on)
 {
     publish();
     is_unstable[1] = true; /* which still answers */
@@ -251,9 +236,8 @@ START_TEST(a_late_listing_is_outdated_from_the_next_summary_on)
     run(1);
     ck_assert_uint_eq(seen->outdated_n, 1);
 }
-END_TEST
 
-START_TEST(backlogs_are_reviewed_twice_a_second_and_report_only_changes)
+TEST(backlogs_are_reviewed_twice_a_second_and_report_only_changes)
 {
     publish();
     announce(1, 0, HS_CHECK_PASSED);
@@ -267,9 +251,8 @@ START_TEST(backlogs_are_reviewed_twice_a_second_and_report_only_changes)
     ck_assert(!listings_review(v));
     ck_assert_uint_eq(known_n, 0);
 }
-END_TEST
 
-START_TEST(a_member_whose_request_was_refused_is_looked_at_again)
+TEST(a_member_whose_request_was_refused_is_looked_at_again)
 {
     publish();
     v->store.wanted_n = 2 * HS_NODES_MAX;
@@ -286,9 +269,8 @@ START_TEST(a_member_whose_request_was_refused_is_looked_at_again)
     run(1);
     ck_assert(known_n == 1 && v->listings.backlogs == NULL);
 }
-END_TEST
 
-START_TEST(the_first_list_is_awaited_again_after_the_list_was_lost)
+TEST(the_first_list_is_awaited_again_after_the_list_was_lost)
 {
     publish();
     announce(1, 0, HS_CHECK_PASSED);
@@ -303,19 +285,17 @@ START_TEST(the_first_list_is_awaited_again_after_the_list_was_lost)
     run(1);
     ck_assert(seen->has_list);
 }
-END_TEST
 
-START_TEST(a_first_list_does_not_wait_for_a_failed_member)
+TEST(a_first_list_does_not_wait_for_a_failed_member)
 {
     is_failed[1] = true;
     announce(1, 0, HS_CHECK_PASSED);
     ck_assert(seen->has_list);
 }
-END_TEST
 
 /* The listings of the topology, a backlog and its summary each need memory. A request that has no
  * memory is only refused. */
-START_TEST(a_topology_fails_without_memory_for_a_backlog)
+TEST(a_topology_fails_without_memory_for_a_backlog, .loops = 5)
 {
     struct hs_services_summary s = {.hash = versions[0]->hash, .n = 1};
     hs_services_put_summary(summaries[1], &s);
@@ -326,34 +306,5 @@ START_TEST(a_topology_fails_without_memory_for_a_backlog)
     ck_assert_uint_eq(hs_topo_builder_refused(v), _i >= 3);
     hs_topo_destroy(t);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("builder listings");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, late_definitions_are_listed_with_their_own_last_results);
-    tcase_add_test(t, a_full_backlog_keeps_its_oldest_summaries);
-    tcase_add_test(t, a_request_is_repeated_until_nobody_needs_it);
-    tcase_add_loop_test(t, replaced_definitions_are_fetched_once_for_a_distant_asker, 0, 2);
-    tcase_add_test(t, a_list_says_that_it_lacks_the_instances_of_a_reachable_member);
-    tcase_add_test(t, a_first_list_needs_some_instances_of_each_member_and_not_the_newest);
-    tcase_add_loop_test(t, only_a_first_listing_prolongs_the_wait_for_the_first_list, 0, 2);
-    tcase_add_test(t, only_definitions_that_a_listing_waits_for_hasten_a_snapshot);
-    tcase_add_test(t, only_a_first_request_names_the_listed_definitions);
-    tcase_add_loop_test(t, a_delta_needs_its_base_and_must_give_the_wanted_hash, 0, 3);
-    tcase_add_loop_test(t, only_an_asker_with_a_known_base_gets_a_delta, 0, 6);
-    tcase_add_loop_test(t, a_summary_expires_ten_seconds_after_it_was_replaced, 0, 2);
-    tcase_add_loop_test(t, a_waiting_member_keeps_its_last_instances_at_a_new_index, 0, 2);
-    tcase_add_test(t, a_listing_is_replaced_only_if_its_definitions_or_results_change);
-    tcase_add_test(t, a_summary_with_the_wrong_number_of_results_is_not_listed);
-    tcase_add_test(t, a_late_listing_is_outdated_from_the_next_summary_on);
-    tcase_add_test(t, backlogs_are_reviewed_twice_a_second_and_report_only_changes);
-    tcase_add_test(t, a_member_whose_request_was_refused_is_looked_at_again);
-    tcase_add_test(t, the_first_list_is_awaited_again_after_the_list_was_lost);
-    tcase_add_test(t, a_first_list_does_not_wait_for_a_failed_member);
-    tcase_add_loop_test(t, a_topology_fails_without_memory_for_a_backlog, 0, 5);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down);

@@ -35,7 +35,7 @@ static void change_randomly(struct hs_topo *t, uint32_t ix)
         snprintf(n->ip, sizeof(n->ip), "fd00::%u", draw % 4);
 }
 
-START_TEST(any_sequence_of_changes_gives_the_catalog_of_the_result)
+TEST(any_sequence_of_changes_gives_the_catalog_of_the_result, .from = 1, .loops = 3)
 {
     struct hs_topo *t = publish(NULL, successor(NULL));
     hs_prng_seed(&prng, (uint64_t)_i);
@@ -58,7 +58,6 @@ START_TEST(any_sequence_of_changes_gives_the_catalog_of_the_result)
     }
     hs_topo_destroy(t);
 }
-END_TEST
 
 static struct hs_topo *two_members(void)
 {
@@ -68,7 +67,7 @@ static struct hs_topo *two_members(void)
     return publish(NULL, t);
 }
 
-START_TEST(a_version_changes_only_with_its_service)
+TEST(a_version_changes_only_with_its_service)
 {
     struct hs_topo *t = two_members(), *next = successor(t);
     next->nodes[0] = t->nodes[1];
@@ -82,7 +81,6 @@ START_TEST(a_version_changes_only_with_its_service)
     ck_assert_uint_eq(hs_catalog_find(t, "db")->version, 1);
     hs_topo_destroy(t);
 }
-END_TEST
 
 static const struct {
     const char *own, *other; /* the services of the unstable member, and of a steady one */
@@ -98,7 +96,7 @@ static const struct {
     {"web 80 0\n", "", false, HS_NODE_FAIL, HS_INSTANCE_DOWN},
 };
 
-START_TEST(a_hold_never_empties_a_service)
+TEST(a_hold_never_empties_a_service, .loops = ROWS(holds))
 {
     struct hs_topo *t = two_members(), *next = successor(t);
     struct hs_topo_node *held = &next->nodes[0];
@@ -116,7 +114,6 @@ START_TEST(a_hold_never_empties_a_service)
     ck_assert_uint_eq(hs_catalog_passing(web), _i < 3);
     hs_topo_destroy(t);
 }
-END_TEST
 
 static const struct {
     uint32_t number;
@@ -128,7 +125,7 @@ static const struct {
     {5, "fd00::10", "web 50 0\n"},
 };
 
-START_TEST(instances_are_sorted_by_address_port_and_id)
+TEST(instances_are_sorted_by_address_port_and_id, .from = 1, .loops = 7)
 {
     struct hs_topo *t = successor(NULL);
     char order[64] = "";
@@ -144,9 +141,8 @@ START_TEST(instances_are_sorted_by_address_port_and_id)
     ck_assert_str_eq(order, "9.0 8.1 7.0 8.0 1.0 1.1 2.0 6.0 5.0 ");
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_service_is_found_by_its_whole_name_in_any_case)
+TEST(a_service_is_found_by_its_whole_name_in_any_case)
 {
     static const char *const unknown[] = {"", "a", "w", "web-", "web-22", "zz"};
     struct hs_topo *t = successor(NULL);
@@ -169,7 +165,6 @@ START_TEST(a_service_is_found_by_its_whole_name_in_any_case)
         ck_assert_ptr_null(hs_catalog_find(t, unknown[i]));
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* A letter for each result: Ready, Held down, damPed, Kept, Warning, Failing, draiNed, Down. */
 static const struct {
@@ -185,7 +180,7 @@ static const struct {
     {{.flags = HS_NODE_FAIL, .is_unstable = true}, "DDDDD"},
 };
 
-START_TEST(a_standing_follows_from_the_member_and_the_result)
+TEST(a_standing_follows_from_the_member_and_the_result, .loops = ROWS(standings))
 {
     static const uint16_t results[] = {HS_CHECK_PASSED, HS_CHECK_FLAPS, HS_CHECK_REFUSED,
                                        HS_CHECK_MAINTENANCE, HS_CHECK_WARNED};
@@ -194,9 +189,8 @@ START_TEST(a_standing_follows_from_the_member_and_the_result)
         got[k] = "RHPKWFND"[catalog_standing(&standings[_i].node, results[k])];
     ck_assert_str_eq(got, standings[_i].standings);
 }
-END_TEST
 
-START_TEST(an_instance_is_described_from_a_plain_list_or_from_definitions)
+TEST(an_instance_is_described_from_a_plain_list_or_from_definitions)
 {
     struct hs_topo *t = two_members();
     struct hs_description d;
@@ -215,7 +209,6 @@ START_TEST(an_instance_is_described_from_a_plain_list_or_from_definitions)
     ck_assert(!hs_catalog_describe(t, 1, 2, &d));
     hs_topo_destroy(t);
 }
-END_TEST
 
 static size_t work_for(const struct hs_topo *t, const char *tag, size_t enough)
 {
@@ -227,7 +220,7 @@ static size_t work_for(const struct hs_topo *t, const char *tag, size_t enough)
     return hs_catalog_work(all, n, &keys, enough);
 }
 
-START_TEST(the_work_of_a_listing_follows_the_instances_with_its_tag)
+TEST(the_work_of_a_listing_follows_the_instances_with_its_tag)
 {
     struct hs_topo *t = successor(NULL);
     struct hs_tag_keys rare = {0};
@@ -249,7 +242,6 @@ START_TEST(the_work_of_a_listing_follows_the_instances_with_its_tag)
     ck_assert_uint_eq(work_for(t, "none", 1000), 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
 static const struct {
     const char *name, *nodes;
@@ -263,7 +255,7 @@ static const struct {
     {"x.h.rack.eu", "", false},
 };
 
-START_TEST(members_are_found_by_name_or_id_and_a_parent_domain_exists)
+TEST(members_are_found_by_name_or_id_and_a_parent_domain_exists, .loops = ROWS(lookups))
 {
     static const char *const nodenames[] = {"a", "A", "b.a", "a", "x-eu", "H.Rack.eu", "y.us", ""};
     const char *name = lookups[_i].name;
@@ -287,7 +279,6 @@ START_TEST(members_are_found_by_name_or_id_and_a_parent_domain_exists)
     ck_assert_int_eq(exists, lookups[_i].exists);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* Members 0 and 2 have one name, and member 1 has another. */
 static const struct {
@@ -302,7 +293,7 @@ static const struct {
     {HS_NODE_FAIL, 0, 0, false, true, false, false},
 };
 
-START_TEST(a_namesake_is_in_service_and_replaces_a_member_at_its_own_address)
+TEST(a_namesake_is_in_service_and_replaces_a_member_at_its_own_address, .loops = ROWS(twins))
 {
     struct hs_topo *t = successor(NULL);
     for (; t->nodes_n < 3; t->nodes_n++) {
@@ -326,27 +317,5 @@ START_TEST(a_namesake_is_in_service_and_replaces_a_member_at_its_own_address)
                           hs_catalog_is_replaced(t, 2) * hs_wire_mix(other, 1));
     hs_topo_destroy(t);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo catalog");
-    TCase *tc = tcase_create("catalog");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, NULL, ck_heap_is_empty);
-    tcase_add_loop_test(tc, any_sequence_of_changes_gives_the_catalog_of_the_result, 1, 3);
-    tcase_add_test(tc, a_version_changes_only_with_its_service);
-    tcase_add_loop_test(tc, a_hold_never_empties_a_service, 0, sizeof(holds) / sizeof(holds[0]));
-    tcase_add_loop_test(tc, instances_are_sorted_by_address_port_and_id, 1, 7);
-    tcase_add_test(tc, a_service_is_found_by_its_whole_name_in_any_case);
-    tcase_add_loop_test(tc, a_standing_follows_from_the_member_and_the_result, 0,
-                        sizeof(standings) / sizeof(standings[0]));
-    tcase_add_test(tc, an_instance_is_described_from_a_plain_list_or_from_definitions);
-    tcase_add_test(tc, the_work_of_a_listing_follows_the_instances_with_its_tag);
-    tcase_add_loop_test(tc, members_are_found_by_name_or_id_and_a_parent_domain_exists, 0,
-                        sizeof(lookups) / sizeof(lookups[0]));
-    tcase_add_loop_test(tc, a_namesake_is_in_service_and_replaces_a_member_at_its_own_address, 0,
-                        sizeof(twins) / sizeof(twins[0]));
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.teardown = ck_heap_is_empty, .timeout_s = 60);

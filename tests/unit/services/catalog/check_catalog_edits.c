@@ -78,7 +78,7 @@ static void become(size_t state)
     t = publish(t, next);
 }
 
-START_TEST(a_digest_changes_with_anything_that_is_listed_and_only_then)
+TEST(a_digest_changes_with_anything_that_is_listed_and_only_then)
 {
     for (size_t from = 0; from < STATES; from++) {
         for (size_t to = 0; to < STATES; to++) {
@@ -91,9 +91,8 @@ START_TEST(a_digest_changes_with_anything_that_is_listed_and_only_then)
         }
     }
 }
-END_TEST
 
-START_TEST(a_plain_instance_keeps_its_version_when_its_member_gets_definitions)
+TEST(a_plain_instance_keeps_its_version_when_its_member_gets_definitions)
 {
     struct hs_topo *next = successor(t);
     define(next, 0, "service=db|id=a|port=1|tag=x|" WEB CHECK, (const uint16_t[]){0});
@@ -101,9 +100,8 @@ START_TEST(a_plain_instance_keeps_its_version_when_its_member_gets_definitions)
     ck_assert(web()->version == 1 && hs_catalog_find(t, "db")->version == 2);
     ck_assert_int_eq(web()->instances.v[0].index, 1);
 }
-END_TEST
 
-START_TEST(an_instance_has_its_own_address_and_the_bits_of_its_tags)
+TEST(an_instance_has_its_own_address_and_the_bits_of_its_tags)
 {
     struct hs_topo *next = successor(t);
     define(next, 0,
@@ -122,7 +120,6 @@ START_TEST(an_instance_has_its_own_address_and_the_bits_of_its_tags)
                       hs_tag_bits(hs_tag_key("x", 1), 0) | hs_tag_bits(hs_tag_key("y", 1), 0));
     ck_assert_uint_eq(v[1].tag_bits, 0);
 }
-END_TEST
 
 /* One step after another. The result 9 puts an instance into the reserve. */
 static const struct {
@@ -141,7 +138,7 @@ static const struct {
     {"web 80 9\nweb 81 9\n", false, false, true, 0, 2, 3},
 };
 
-START_TEST(a_flip_is_counted_when_a_lasting_reserve_begins_or_ceases_to_be_listed)
+TEST(a_flip_is_counted_when_a_lasting_reserve_begins_or_ceases_to_be_listed)
 {
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         struct hs_topo *next = successor(t);
@@ -157,9 +154,8 @@ START_TEST(a_flip_is_counted_when_a_lasting_reserve_begins_or_ceases_to_be_liste
         ck_equals_a_new_catalog(t);
     }
 }
-END_TEST
 
-START_TEST(the_passing_instances_of_a_kept_member_are_counted)
+TEST(the_passing_instances_of_a_kept_member_are_counted)
 {
     struct hs_topo *next = successor(t);
     next->nodes[0].services = "web 80 0\nweb 81 0\nweb 82 2\n";
@@ -167,9 +163,8 @@ START_TEST(the_passing_instances_of_a_kept_member_are_counted)
     t = publish(t, next);
     ck_assert(web()->kept_n == 2 && web()->ready_n == 0 && web()->reserve_n == 0);
 }
-END_TEST
 
-START_TEST(a_catalog_exists_only_for_services_or_names)
+TEST(a_catalog_exists_only_for_services_or_names)
 {
     struct hs_catalog *c = NULL;
     t->has_services = false;
@@ -189,7 +184,6 @@ START_TEST(a_catalog_exists_only_for_services_or_names)
     hs_catalog_destroy(copy);
     hs_catalog_destroy(c);
 }
-END_TEST
 
 static struct hs_topo *with_members(uint32_t n)
 {
@@ -199,7 +193,7 @@ static struct hs_topo *with_members(uint32_t n)
     return next;
 }
 
-START_TEST(a_list_has_a_quarter_of_headroom_and_shrinks_below_a_quarter)
+TEST(a_list_has_a_quarter_of_headroom_and_shrinks_below_a_quarter)
 {
     static const uint32_t sizes[][2] = {{40, 51}, {51, 51}, {52, 66}, {16, 66}, {15, 19}};
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
@@ -208,13 +202,12 @@ START_TEST(a_list_has_a_quarter_of_headroom_and_shrinks_below_a_quarter)
         ck_assert_uint_eq(web()->instances.max, sizes[i][1]);
     }
 }
-END_TEST
 
 /* The lists of the first member before and after. Each change fails at every allocation in turn. */
 static const char *const lists[][2] = {
     {NULL, "db 1 0\n"}, {"web 80 0\n", "db 1 0\n"}, {"db 1 0\nweb 80 0\n", "web 80 0\n"}};
 
-START_TEST(an_update_without_memory_leaves_no_catalog)
+TEST(an_update_without_memory_leaves_no_catalog, .loops = ROWS(lists))
 {
     struct hs_topo *next = successor(t);
     bool has_failed = true;
@@ -232,9 +225,8 @@ START_TEST(an_update_without_memory_leaves_no_catalog)
     ck_equals_a_new_catalog(next);
     hs_topo_destroy(next);
 }
-END_TEST
 
-START_TEST(a_clone_is_whole_or_missing_and_outlives_its_original)
+TEST(a_clone_is_whole_or_missing_and_outlives_its_original)
 {
     struct hs_topo *next = with_members(2), *copy = NULL;
     define(next, 0, "service=db|id=a|port=1|address=host|", (const uint16_t[]){0});
@@ -250,24 +242,5 @@ START_TEST(a_clone_is_whole_or_missing_and_outlives_its_original)
     ck_equals_a_new_catalog(t);
     ck_assert_str_eq(hs_instance_address(t, hs_catalog_find(t, "db")->instances.v), "host");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo catalog edits");
-    TCase *tc = tcase_create("all");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_digest_changes_with_anything_that_is_listed_and_only_then);
-    tcase_add_test(tc, a_plain_instance_keeps_its_version_when_its_member_gets_definitions);
-    tcase_add_test(tc, an_instance_has_its_own_address_and_the_bits_of_its_tags);
-    tcase_add_test(tc, a_flip_is_counted_when_a_lasting_reserve_begins_or_ceases_to_be_listed);
-    tcase_add_test(tc, the_passing_instances_of_a_kept_member_are_counted);
-    tcase_add_test(tc, a_catalog_exists_only_for_services_or_names);
-    tcase_add_test(tc, a_list_has_a_quarter_of_headroom_and_shrinks_below_a_quarter);
-    tcase_add_loop_test(tc, an_update_without_memory_leaves_no_catalog, 0,
-                        sizeof(lists) / sizeof(lists[0]));
-    tcase_add_test(tc, a_clone_is_whole_or_missing_and_outlives_its_original);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down, .timeout_s = 60);

@@ -140,11 +140,10 @@ static const struct {
     {"rhh rrr", OWN_ZONE, "+++ ---"},
 };
 
-START_TEST(an_answer_follows_the_rule)
+TEST(an_answer_follows_the_rule, .loops = ROWS(cases))
 {
     ck_assert_str_eq(answer(cases[_i].fleet, cases[_i].asked), cases[_i].answer);
 }
-END_TEST
 
 static const struct {
     const char *fleet; /* the reason is that of the first member */
@@ -169,23 +168,21 @@ static const struct {
     {"x", BY_NAME, "member-failed"},
 };
 
-START_TEST(the_reason_names_the_cause)
+TEST(the_reason_names_the_cause, .loops = ROWS(causes))
 {
     answer(causes[_i].fleet, causes[_i].asked);
     ck_assert_str_eq(hs_reason_name(reasons[0]), causes[_i].reason);
     ck_assert_str_ne(hs_reason_text(reasons[0]), "");
 }
-END_TEST
 
-START_TEST(a_preferred_zone_is_the_reason_only_for_a_healthy_instance)
+TEST(a_preferred_zone_is_the_reason_only_for_a_healthy_instance)
 {
     ck_assert_str_eq(answer("rr rf", OWN_ZONE), "++ --");
     ck_assert_str_eq(hs_reason_name(reasons[2]), "other-zone");
     ck_assert_str_eq(hs_reason_name(reasons[3]), "check-fails");
 }
-END_TEST
 
-START_TEST(an_answer_widens_at_once_and_narrows_after_ten_steady_seconds)
+TEST(an_answer_widens_at_once_and_narrows_after_ten_steady_seconds)
 {
     ck_assert_str_eq(answer("rr rrrr", OWN_ZONE), "++ ----");
     for (int flap = 0; flap < 3; flap++) {
@@ -196,9 +193,8 @@ START_TEST(an_answer_widens_at_once_and_narrows_after_ten_steady_seconds)
     now_ms++;
     ck_assert_str_eq(answer("rr rrrr", OWN_ZONE), "++ ----");
 }
-END_TEST
 
-START_TEST(a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest)
+TEST(a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest)
 {
     struct hs_topo *t = fleet_of("hrr"), *next = fleet_of("hrr");
     const struct hs_catalog_service *web = hs_catalog_find(next, "web");
@@ -212,9 +208,8 @@ START_TEST(a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest
     hs_topo_destroy(t);
     hs_topo_destroy(next);
 }
-END_TEST
 
-START_TEST(a_node_without_a_zone_prefers_none)
+TEST(a_node_without_a_zone_prefers_none)
 {
     struct hs_topo *t = fleet_of("r r");
     t->nodes[0].zone = "";
@@ -222,10 +217,9 @@ START_TEST(a_node_without_a_zone_prefers_none)
     ck_assert_ptr_null(hs_select(&q).zone);
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* One of 600 instances is half of an even share among 300 zones, but not among 299. */
-START_TEST(a_zones_share_counts_any_number_of_zones)
+TEST(a_zones_share_counts_any_number_of_zones, .loops = 2)
 {
     static char zones[300][8];
     uint32_t zones_n = _i == 0 ? 300 : 299;
@@ -249,9 +243,8 @@ START_TEST(a_zones_share_counts_any_number_of_zones)
     ck_assert_pstr_eq(hs_select(&q).zone, zones_n == 300 ? "z0" : NULL);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_failed_member_is_replaced_by_a_namesake_at_its_address)
+TEST(a_failed_member_is_replaced_by_a_namesake_at_its_address)
 {
     struct hs_topo *t = fleet_of("rx");
     ck_assert(!hs_catalog_is_replaced(t, 1));
@@ -260,9 +253,8 @@ START_TEST(a_failed_member_is_replaced_by_a_namesake_at_its_address)
     ck_assert(!hs_catalog_is_replaced(t, 0));
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_node_that_doubts_its_reach_lists_the_reserve_of_a_filtered_query_too)
+TEST(a_node_that_doubts_its_reach_lists_the_reserve_of_a_filtered_query_too)
 {
     struct hs_topo *t = fleet_of("HRR"), *next = fleet_of("HRR");
     next->doubts_reach = true;
@@ -273,9 +265,8 @@ START_TEST(a_node_that_doubts_its_reach_lists_the_reserve_of_a_filtered_query_to
     hs_topo_destroy(t);
     hs_topo_destroy(next);
 }
-END_TEST
 
-START_TEST(another_query_does_not_inherit_a_shortage)
+TEST(another_query_does_not_inherit_a_shortage)
 {
     struct hs_topo *t = fleet_of("r R");
     struct hs_query q = {.topo = t, .service = hs_catalog_find(t, "web"), .zone_memory = &memory};
@@ -286,18 +277,16 @@ START_TEST(another_query_does_not_inherit_a_shortage)
     ck_assert_pstr_eq(hs_select(&q).zone, "a");
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_held_instance_is_shown_as_passing_while_its_service_needs_the_reserve)
+TEST(a_held_instance_is_shown_as_passing_while_its_service_needs_the_reserve, .loops = 2)
 {
     struct hs_topo *t = fleet_of(_i == 0 ? "hf" : "hr");
     ck_assert_int_eq(hs_catalog_state(t, &t->nodes[0], &(struct hs_service){.name = "web"}),
                      _i == 0 ? HS_INSTANCE_PASSING : HS_INSTANCE_DOWN);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(an_instance_has_each_of_its_whole_tags_in_any_case)
+TEST(an_instance_has_each_of_its_whole_tags_in_any_case)
 {
     static const char fields[] = "name=web\0tag=Blue\0port=80\0tag=v2";
     struct hs_definitions *d = calloc(1, sizeof(*d) + sizeof(d->v[0]));
@@ -313,34 +302,11 @@ START_TEST(an_instance_has_each_of_its_whole_tags_in_any_case)
     ck_assert(!hs_instance_has_tag(&t, &plain, "v2", 2));
     free(d);
 }
-END_TEST
 
-START_TEST(a_tags_key_depends_only_on_its_last_label_in_any_case)
+TEST(a_tags_key_depends_only_on_its_last_label_in_any_case)
 {
     ck_assert_uint_eq(hs_tag_key("eu.Blue", 7), hs_tag_key("blue", 4));
     ck_assert_uint_ne(hs_tag_key("blue", 4), hs_tag_key("glue", 4));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo selection");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, NULL);
-    tcase_add_loop_test(t, an_answer_follows_the_rule, 0, sizeof(cases) / sizeof(cases[0]));
-    tcase_add_loop_test(t, the_reason_names_the_cause, 0, sizeof(causes) / sizeof(causes[0]));
-    tcase_add_test(t, a_preferred_zone_is_the_reason_only_for_a_healthy_instance);
-    tcase_add_test(t, an_answer_widens_at_once_and_narrows_after_ten_steady_seconds);
-    tcase_add_test(t, a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest);
-    tcase_add_loop_test(t, a_zones_share_counts_any_number_of_zones, 0, 2);
-    tcase_add_test(t, a_node_without_a_zone_prefers_none);
-    tcase_add_test(t, a_failed_member_is_replaced_by_a_namesake_at_its_address);
-    tcase_add_test(t, a_node_that_doubts_its_reach_lists_the_reserve_of_a_filtered_query_too);
-    tcase_add_test(t, another_query_does_not_inherit_a_shortage);
-    tcase_add_loop_test(t, a_held_instance_is_shown_as_passing_while_its_service_needs_the_reserve,
-                        0, 2);
-    tcase_add_test(t, an_instance_has_each_of_its_whole_tags_in_any_case);
-    tcase_add_test(t, a_tags_key_depends_only_on_its_last_label_in_any_case);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up);

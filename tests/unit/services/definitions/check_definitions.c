@@ -87,7 +87,7 @@ static const struct {
     {CHECK "result=abc|", "three digits"},
 };
 
-START_TEST(an_error_names_the_wrong_field)
+TEST(an_error_names_the_wrong_field)
 {
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const char *why = hs_definitions_check(fields_of(cases[i].text));
@@ -95,7 +95,6 @@ START_TEST(an_error_names_the_wrong_field)
         ck_assert(!hs_definitions_is_full(why));
     }
 }
-END_TEST
 
 #define LABEL "123456789012345678901234567890123456789012345678901234567890123."
 
@@ -119,7 +118,7 @@ static const struct {
     {CHECK "http=/|check-notes=", "|", 61440 - 33 - 13, "60 KiB"}, /* the URL is private */
 };
 
-START_TEST(a_limit_holds_to_the_byte)
+TEST(a_limit_holds_to_the_byte)
 {
     static char text[HS_DEFINITIONS_MAX];
     for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
@@ -130,7 +129,6 @@ START_TEST(a_limit_holds_to_the_byte)
         }
     }
 }
-END_TEST
 
 static void add_instance(uint32_t number)
 {
@@ -148,7 +146,7 @@ static void ck_is_full_after(const char *field, const char *limit)
     hs_fields_clear(&buffer);
 }
 
-START_TEST(the_instances_of_a_member_share_its_limits)
+TEST(the_instances_of_a_member_share_its_limits)
 {
     hs_fields_clear(&buffer);
     for (uint32_t i = 0; i < 64; i++)
@@ -168,9 +166,8 @@ START_TEST(the_instances_of_a_member_share_its_limits)
     hs_fields_put(&buffer, "%s", letters((96 << 10) - buffer.n - 1));
     ck_is_full_after("", "96 KiB");
 }
-END_TEST
 
-START_TEST(fields_are_appended_while_they_fit)
+TEST(fields_are_appended_while_they_fit)
 {
     hs_fields_clear(&buffer);
     hs_fields_put(&buffer, "%s", letters((96 << 10) - 5));
@@ -183,9 +180,8 @@ START_TEST(fields_are_appended_while_they_fit)
     hs_fields_append(&buffer, fields_of("a=1|"));
     ck_assert(!buffer.is_full && buffer.n == 96 << 10);
 }
-END_TEST
 
-START_TEST(a_number_has_only_digits_and_a_maximum)
+TEST(a_number_has_only_digits_and_a_maximum)
 {
     struct hs_fields f = fields_of("a=2147483647|b=2147483648|c=|d=1x|e=21474836470|f=09|"
                                    "g=10000000000000|h=10000000000001|");
@@ -199,9 +195,8 @@ START_TEST(a_number_has_only_digits_and_a_maximum)
     ck_assert_int_eq(hs_fields_ms(f, "g=", 7), 10000000000000);
     ck_assert_int_eq(hs_fields_ms(f, "h=", 7), -1);
 }
-END_TEST
 
-START_TEST(a_section_is_found_by_one_of_its_fields)
+TEST(a_section_is_found_by_one_of_its_fields)
 {
     struct hs_fields f = fields_of("s=1|id=a|s=2|id=b|s=3|id=c|"), one;
     ck_assert(hs_fields_find(f, "s=", "id=", "b", &one));
@@ -211,7 +206,6 @@ START_TEST(a_section_is_found_by_one_of_its_fields)
     ck_assert(hs_fields_equal(one, one) && !hs_fields_equal(f, one));
     ck_assert(!hs_fields_find(f, "s=", "id=", "d", &one));
 }
-END_TEST
 
 static const struct {
     const char *text, *host, *rest; /* a NULL host: invalid */
@@ -222,7 +216,7 @@ static const struct {
     {"h:80 ", NULL, NULL},     {"h", NULL, NULL},
 };
 
-START_TEST(a_target_has_a_host_and_a_port)
+TEST(a_target_has_a_host_and_a_port)
 {
     for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {
         struct hs_endpoint to;
@@ -231,17 +225,15 @@ START_TEST(a_target_has_a_host_and_a_port)
             ck_assert(strcmp(to.host, targets[i].host) == 0 && to.port == 80);
     }
 }
-END_TEST
 
-START_TEST(how_a_check_is_run_stays_private)
+TEST(how_a_check_is_run_stays_private)
 {
     hs_fields_clear(&buffer);
     hs_definitions_put_public(&buffer, fields_of(CHECK "http=/|header=A: b|member-check=1|"));
     ck_assert_str_eq(text_of(hs_fields_of(&buffer)), CHECK "member-check=1|");
 }
-END_TEST
 
-START_TEST(a_repeated_name_in_a_plain_list_gets_its_port_into_the_id)
+TEST(a_repeated_name_in_a_plain_list_gets_its_port_into_the_id)
 {
     hs_fields_clear(&buffer);
     hs_definitions_put_plain(&buffer, "a 1 0\nb 2 0\na 65535 0\n");
@@ -252,9 +244,8 @@ START_TEST(a_repeated_name_in_a_plain_list_gets_its_port_into_the_id)
     hs_definitions_put_plain(&buffer, "b 1 0\na 2 0\n");
     ck_assert_ptr_nonnull(strstr(text_of(hs_fields_of(&buffer)), "|id=a|"));
 }
-END_TEST
 
-START_TEST(an_instance_has_the_first_of_its_worst_results)
+TEST(an_instance_has_the_first_of_its_worst_results)
 {
     static const uint16_t rising[] = {HS_CHECK_PASSED, HS_CHECK_FLAPS, 429, HS_CHECK_REFUSED};
     struct hs_definition d = {.first_check = 1, .checks_n = 2};
@@ -267,9 +258,8 @@ START_TEST(an_instance_has_the_first_of_its_worst_results)
     d.is_in_maintenance = true;
     ck_assert_uint_eq(hs_definition_result(&d, (uint16_t[]){0, 0, 500}), HS_CHECK_MAINTENANCE);
 }
-END_TEST
 
-START_TEST(a_copy_has_a_lower_case_key_and_the_checks_of_each_instance)
+TEST(a_copy_has_a_lower_case_key_and_the_checks_of_each_instance)
 {
     static const char text[] = "service=A|id=a|port=1|check=a|check=b|service=web|id=b|port=2|"
                                "maintenance=|service=yZ|id=c|port=3|check=c|";
@@ -284,9 +274,8 @@ START_TEST(a_copy_has_a_lower_case_key_and_the_checks_of_each_instance)
     ck_assert_str_eq(d->v[2].name, "yZ");
     hs_definitions_drop(d);
 }
-END_TEST
 
-START_TEST(definitions_live_as_long_as_a_listing_refers_to_them)
+TEST(definitions_live_as_long_as_a_listing_refers_to_them)
 {
     struct hs_definitions *d = definitions_of(CHECK);
     struct hs_listing *l = hs_listing_create(d, (uint16_t[]){3}), *place = NULL;
@@ -303,26 +292,5 @@ START_TEST(definitions_live_as_long_as_a_listing_refers_to_them)
     hs_listing_assign(&place, NULL);
     ck_assert(place == NULL && heap.blocks_n == 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo definitions");
-    TCase *tc = tcase_create("all");
-    tcase_add_checked_fixture(tc, NULL, ck_heap_is_empty);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, an_error_names_the_wrong_field);
-    tcase_add_test(tc, a_limit_holds_to_the_byte);
-    tcase_add_test(tc, the_instances_of_a_member_share_its_limits);
-    tcase_add_test(tc, fields_are_appended_while_they_fit);
-    tcase_add_test(tc, a_number_has_only_digits_and_a_maximum);
-    tcase_add_test(tc, a_section_is_found_by_one_of_its_fields);
-    tcase_add_test(tc, a_target_has_a_host_and_a_port);
-    tcase_add_test(tc, how_a_check_is_run_stays_private);
-    tcase_add_test(tc, a_repeated_name_in_a_plain_list_gets_its_port_into_the_id);
-    tcase_add_test(tc, an_instance_has_the_first_of_its_worst_results);
-    tcase_add_test(tc, a_copy_has_a_lower_case_key_and_the_checks_of_each_instance);
-    tcase_add_test(tc, definitions_live_as_long_as_a_listing_refers_to_them);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.teardown = ck_heap_is_empty, .timeout_s = 60);

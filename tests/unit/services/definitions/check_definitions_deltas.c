@@ -39,7 +39,7 @@ static const struct {
     {"", "ab", 1, 2, false},       {"abcd", "", 0, 0, false},
 };
 
-START_TEST(a_delta_has_only_the_new_instances_and_restores_all)
+TEST(a_delta_has_only_the_new_instances_and_restores_all, .loops = ROWS(changes))
 {
     struct hs_definitions *base = definitions_of(changes[_i].base);
     struct hs_definitions *now = definitions_of(changes[_i].now);
@@ -52,7 +52,6 @@ START_TEST(a_delta_has_only_the_new_instances_and_restores_all)
     hs_definitions_drop(base);
     hs_definitions_drop(now);
 }
-END_TEST
 
 /* Applies a delta of pieces with these three numbers, and `extra` further bytes. The delta and the
  * base have blocks of their exact sizes, for the sanitizer. */
@@ -71,7 +70,7 @@ static bool applies(const uint16_t numbers[3], size_t pieces_n, size_t extra)
     return ok;
 }
 
-START_TEST(a_piece_must_lie_within_the_base_and_the_delta)
+TEST(a_piece_must_lie_within_the_base_and_the_delta)
 {
     static const uint16_t edges[] = {0, 1, 2, INSTANCE - 1, INSTANCE, INSTANCE + 1, UINT16_MAX};
     const size_t n = sizeof(edges) / sizeof(edges[0]);
@@ -81,33 +80,17 @@ START_TEST(a_piece_must_lie_within_the_base_and_the_delta)
             ck_assert(applies(v, 1, extra) == (v[0] + v[1] <= INSTANCE && v[2] == extra));
     }
 }
-END_TEST
 
-START_TEST(a_delta_cannot_exceed_the_limit_of_definitions)
+TEST(a_delta_cannot_exceed_the_limit_of_definitions)
 {
     const uint16_t whole_base[] = {0, INSTANCE, 0};
     ck_assert(applies(whole_base, HS_DEFINITIONS_PUBLIC_MAX / INSTANCE, 0));
     ck_assert(!applies(whole_base, HS_DEFINITIONS_PUBLIC_MAX / INSTANCE + 1, 0));
 }
-END_TEST
 
-START_TEST(a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base)
+TEST(a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base)
 {
     static const char head[] = "\0\1\2\3\4\5\6\7\x08";
     ck_assert_uint_eq(hs_deltas_base((struct hs_fields){head, head + HEAD}), 0x0102030405060708);
     ck_assert_uint_eq(hs_deltas_base((struct hs_fields){head, head + HEAD - 1}), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("definitions_deltas");
-    TCase *t = tcase_create("all");
-    tcase_add_loop_test(t, a_delta_has_only_the_new_instances_and_restores_all, 0,
-                        sizeof(changes) / sizeof(changes[0]));
-    tcase_add_test(t, a_piece_must_lie_within_the_base_and_the_delta);
-    tcase_add_test(t, a_delta_cannot_exceed_the_limit_of_definitions);
-    tcase_add_test(t, a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
 }

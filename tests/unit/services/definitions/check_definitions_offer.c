@@ -14,7 +14,7 @@ static bool is_valid(const char *text)
     return hs_services_valid(text, strlen(text) + 1);
 }
 
-START_TEST(a_list_has_labels_ports_and_results_within_their_ranges)
+TEST(a_list_has_labels_ports_and_results_within_their_ranges)
 {
     static const char *const good[] = {"", "a 1 0\n", "a-z09 65535 999\n0 9 0\n", HASH,
                                        "#0123456789abcdef00OO"};
@@ -43,9 +43,8 @@ START_TEST(a_list_has_labels_ports_and_results_within_their_ranges)
     ck_assert(!hs_services_valid("a 1 0\n", 6));
     ck_assert(hs_services_is_label(letters(63), 63) && !hs_services_is_label(letters(64), 64));
 }
-END_TEST
 
-START_TEST(a_list_has_at_most_16_services)
+TEST(a_list_has_at_most_16_services)
 {
     char list[HS_SERVICES_SIZE] = "";
     struct hs_service s = {"web", 0, 503};
@@ -59,9 +58,8 @@ START_TEST(a_list_has_at_most_16_services)
     ck_assert_str_eq(s.name, "web");
     ck_assert(!hs_services_at(list, 17, &s));
 }
-END_TEST
 
-START_TEST(a_summary_has_a_hash_and_two_characters_for_each_of_128_results)
+TEST(a_summary_has_a_hash_and_two_characters_for_each_of_128_results)
 {
     struct hs_services_summary s = {.hash = 0x0123456789abcdef, .n = 3, .results = {0, 33, 999}};
     char text[HS_SERVICES_SIZE];
@@ -76,9 +74,8 @@ START_TEST(a_summary_has_a_hash_and_two_characters_for_each_of_128_results)
     snprintf(text, sizeof(text), HASH "%0258d", 0);
     ck_assert(!hs_services_read_summary(text, &s));
 }
-END_TEST
 
-START_TEST(on_the_bus_a_summary_follows_the_plain_list)
+TEST(on_the_bus_a_summary_follows_the_plain_list)
 {
     static const char both[] = "a 1 0\n\0" HASH, other[] = "a 1 0\n\0b", bad[] = "a\0" HASH;
     ck_assert_ptr_eq(hs_services_from_wire(both, sizeof(both)), both + 7);
@@ -87,9 +84,8 @@ START_TEST(on_the_bus_a_summary_follows_the_plain_list)
     ck_assert_ptr_eq(hs_services_from_wire(other, sizeof(other)), other);
     ck_assert_ptr_null(hs_services_from_wire(bad, sizeof(bad)));
 }
-END_TEST
 
-START_TEST(every_result_has_a_phrase)
+TEST(every_result_has_a_phrase)
 {
     char buf[HS_CHECK_ERROR_SIZE];
     ck_assert_str_eq(hs_services_error(0, buf), "");
@@ -100,7 +96,6 @@ START_TEST(every_result_has_a_phrase)
     ck_assert_str_eq(hs_services_error(99, buf), "check error 99");
     ck_assert_str_eq(hs_services_error(100, buf), "HTTP status 100");
 }
-END_TEST
 
 static struct hs_offer offer;
 
@@ -133,14 +128,13 @@ static const struct {
     {PLAIN("db", "1") PLAIN("a_b", "80"), NULL},
 };
 
-START_TEST(a_summary_is_offered_only_if_a_plain_list_does_not_say_everything)
+TEST(a_summary_is_offered_only_if_a_plain_list_does_not_say_everything)
 {
     for (size_t i = 0; i < sizeof(offers) / sizeof(offers[0]); i++) {
         bool has_summary = write_offer(offers[i].definitions, (const uint16_t[]){2, 3});
         ck_assert_pstr_eq(has_summary ? NULL : offer.services, offers[i].list);
     }
 }
-END_TEST
 
 /* All names have name_n characters, except for the last. */
 static const struct {
@@ -149,7 +143,7 @@ static const struct {
     bool has_summary;
 } crowds[] = {{16, 20, 20, false}, {17, 2, 2, true}, {6, 60, 20, false}, {6, 60, 21, true}};
 
-START_TEST(a_plain_list_is_offered_up_to_its_limits)
+TEST(a_plain_list_is_offered_up_to_its_limits)
 {
     static const uint16_t results[17];
     for (size_t i = 0; i < sizeof(crowds) / sizeof(crowds[0]); i++) {
@@ -165,20 +159,5 @@ START_TEST(a_plain_list_is_offered_up_to_its_limits)
         ck_assert(crowds[i].has_summary || hs_services_at(offer.services, crowds[i].n - 1, &s));
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("topo offer");
-    TCase *tc = tcase_create("all");
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_list_has_labels_ports_and_results_within_their_ranges);
-    tcase_add_test(tc, a_list_has_at_most_16_services);
-    tcase_add_test(tc, a_summary_has_a_hash_and_two_characters_for_each_of_128_results);
-    tcase_add_test(tc, on_the_bus_a_summary_follows_the_plain_list);
-    tcase_add_test(tc, every_result_has_a_phrase);
-    tcase_add_test(tc, a_summary_is_offered_only_if_a_plain_list_does_not_say_everything);
-    tcase_add_test(tc, a_plain_list_is_offered_up_to_its_limits);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.timeout_s = 60);

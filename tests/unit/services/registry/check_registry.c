@@ -32,7 +32,7 @@ static const char *composed(const char *prefix)
     return text;
 }
 
-START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
+TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
 {
     ck_assert(hs_registry_add(r, "a", fields("check=added" TTL)).is_unknown);
     ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=own" TTL)));
@@ -55,9 +55,8 @@ START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
     ACCEPTS(hs_registry_deregister(r, "a"));
     ck_assert_uint_eq(r->registered.n, 0);
 }
-END_TEST
 
-START_TEST(a_configured_instance_takes_checks_reports_and_maintenance)
+TEST(a_configured_instance_takes_checks_reports_and_maintenance)
 {
     const char *db = "service=db|id=db|port=1|check=own" TTL;
     ACCEPTS(configure(db));
@@ -74,9 +73,8 @@ START_TEST(a_configured_instance_takes_checks_reports_and_maintenance)
     ACCEPTS(configure(""));
     ck_assert_uint_eq(r->registered.n, 0);
 }
-END_TEST
 
-START_TEST(the_configuration_takes_over_an_instance_with_its_added_checks)
+TEST(the_configuration_takes_over_an_instance_with_its_added_checks)
 {
     ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=old")));
     ACCEPTS(hs_registry_add(r, "a", fields("check=added")));
@@ -84,9 +82,8 @@ START_TEST(the_configuration_takes_over_an_instance_with_its_added_checks)
     ACCEPTS(configure("service=web|id=a|port=2|check=new"));
     ck_assert_str_eq(composed("check="), "new added");
 }
-END_TEST
 
-START_TEST(an_instance_goes_with_a_check_whose_id_the_configuration_takes)
+TEST(an_instance_goes_with_a_check_whose_id_the_configuration_takes)
 {
     ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=own")));
     ACCEPTS(hs_registry_register(r, fields("service=web|id=b|port=1")));
@@ -97,9 +94,8 @@ START_TEST(an_instance_goes_with_a_check_whose_id_the_configuration_takes)
     ACCEPTS(configure("service=db|id=db|port=1|check=own|check=added"));
     ck_assert_str_eq(composed("id="), "db c");
 }
-END_TEST
 
-START_TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full_member)
+TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full_member)
 {
     char text[256] = "";
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
@@ -117,9 +113,8 @@ START_TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full
     ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 61);
     ck_assert_ptr_nonnull(strstr(composed("id="), "x2 <0> <3> <4>"));
 }
-END_TEST
 
-START_TEST(the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit)
+TEST(the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit)
 {
     for (int i = 0; i < 65; i++)
         ACCEPTS(hs_registry_add(r, "", fields("check=c%d", i)));
@@ -127,9 +122,8 @@ START_TEST(the_configuration_displaces_only_the_checks_of_the_member_that_exceed
     ck_assert(hs_registry_remove(r, "c64").is_unknown);
     ACCEPTS(hs_registry_remove(r, "c63"));
 }
-END_TEST
 
-START_TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
+TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
 {
     ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1")));
     ACCEPTS(hs_registry_add(r, "", fields("check=disk|check-name=Disk" TTL)));
@@ -143,9 +137,8 @@ START_TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
     ck_assert_ptr_nonnull(strstr(hs_registry_add(r, "", fields("check=last")).why, "128 Checks"));
     ACCEPTS(hs_registry_add(r, "a", fields("check=last")));
 }
-END_TEST
 
-START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
+TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
 {
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
         ACCEPTS(
@@ -166,9 +159,8 @@ START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
         hs_definitions_is_full(hs_registry_register(r, fields("service=web|id=x|port=1")).why));
     ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 64);
 }
-END_TEST
 
-START_TEST(a_ttl_of_a_year_expires_on_time)
+TEST(a_ttl_of_a_year_expires_on_time)
 {
     const int64_t year_ms = INT64_C(365) * 86400 * 1000;
     ACCEPTS(hs_registry_register(
@@ -179,7 +171,6 @@ START_TEST(a_ttl_of_a_year_expires_on_time)
     hs_registry_expire(r, beat("c")->target, at);
     ck_assert_str_eq(composed("result="), "012");
 }
-END_TEST
 
 #define WEB "service=web\nid=a\nport=80\n"
 
@@ -209,7 +200,7 @@ static const struct {
      8},
 };
 
-START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
+TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named, .loops = ROWS(files))
 {
     uint32_t line;
     struct hs_buffer text = {0};
@@ -226,9 +217,8 @@ START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
     why = registry_text_read("h\0", 2, &r->registered, &r->composition, &line);
     ck_assert_ptr_nonnull(strstr(why, "NUL"));
 }
-END_TEST
 
-START_TEST(a_later_write_changes_the_result_of_no_earlier_write)
+TEST(a_later_write_changes_the_result_of_no_earlier_write)
 {
     struct hs_registry_change first = hs_registry_register(r, fields("service=a|id=a|port=1"));
     struct hs_registry_ticket ticket = hs_registry_ticket(r, first.number);
@@ -242,26 +232,5 @@ START_TEST(a_later_write_changes_the_result_of_no_earlier_write)
     ck_assert_int_eq(hs_registry_progress(r, hs_registry_ticket(r, second.number)),
                      HS_CHANGE_UNSAVED);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("registry");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, an_added_check_outlasts_a_second_registration_but_not_its_instance);
-    tcase_add_test(t, a_configured_instance_takes_checks_reports_and_maintenance);
-    tcase_add_test(t, the_configuration_takes_over_an_instance_with_its_added_checks);
-    tcase_add_test(t, an_instance_goes_with_a_check_whose_id_the_configuration_takes);
-    tcase_add_test(t, the_configuration_displaces_critical_and_then_old_instances_of_a_full_member);
-    tcase_add_test(t,
-                   the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit);
-    tcase_add_test(t, a_check_of_the_member_applies_to_every_instance_up_to_the_limit);
-    tcase_add_test(t, a_full_member_gives_up_only_critical_instances_of_the_same_service);
-    tcase_add_test(t, a_later_write_changes_the_result_of_no_earlier_write);
-    tcase_add_test(t, a_ttl_of_a_year_expires_on_time);
-    tcase_add_loop_test(t, a_file_loads_however_it_was_saved_or_its_fault_is_named, 0,
-                        sizeof(files) / sizeof(files[0]));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down);

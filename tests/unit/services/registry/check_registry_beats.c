@@ -23,16 +23,15 @@ static const struct {
     {A "|check=c" TTL, "service=web|id=a|port=2|check=c" TTL, false},
 };
 
-START_TEST(a_beat_lasts_as_long_as_its_target)
+TEST(a_beat_lasts_as_long_as_its_target, .loops = ROWS(targets))
 {
     ACCEPTS(hs_registry_register(r, fields("%s", targets[_i].before)));
     beat("c")->failing_at = 1;
     ACCEPTS(hs_registry_register(r, fields("%s", targets[_i].after)));
     ck_assert_int_eq(beat("c")->failing_at, targets[_i].is_same);
 }
-END_TEST
 
-START_TEST(checks_that_stay_with_a_moved_instance_lose_their_results)
+TEST(checks_that_stay_with_a_moved_instance_lose_their_results)
 {
     ACCEPTS(configure(""));
     ACCEPTS(hs_registry_register(r, fields(A "|check=probe|tcp=|result=000")));
@@ -46,7 +45,6 @@ START_TEST(checks_that_stay_with_a_moved_instance_lose_their_results)
     ck_assert_int_eq(beat("added")->result, HS_CHECK_PENDING);
     ck_assert_int_eq(beat("member")->result, HS_CHECK_PASSED);
 }
-END_TEST
 
 #define MINUTE "|ttl=60000|result=000"
 
@@ -82,7 +80,7 @@ static void start(void)
     ck_assert_int_eq(beat("p")->result, HS_CHECK_PENDING);
 }
 
-START_TEST(a_report_lasts_for_the_rest_of_its_ttl_after_a_stop)
+TEST(a_report_lasts_for_the_rest_of_its_ttl_after_a_stop, .loops = ROWS(stops))
 {
     static char text[REPORTS_TEXT_SIZE];
     start(); /* without a file of reports, as after an upgrade */
@@ -112,27 +110,12 @@ START_TEST(a_report_lasts_for_the_rest_of_its_ttl_after_a_stop)
         ck_assert_int_le(hs_registry_expire(r, beat("file")->target, stop.mono.ms),
                          stop.mono.ms + 60000 - stops[_i].stop_ms);
 }
-END_TEST
 
 /* A change of this hash would expire every TTL check at the upgrade. */
-START_TEST(the_hash_of_a_target_is_stable)
+TEST(the_hash_of_a_target_is_stable)
 {
     ACCEPTS(hs_registry_register(r, fields(A "|address=h|check=c" TTL)));
     ck_assert_uint_eq(beat("c")->target, UINT64_C(9235914998336277511));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("registry_beats");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_loop_test(t, a_beat_lasts_as_long_as_its_target, 0,
-                        sizeof(targets) / sizeof(targets[0]));
-    tcase_add_test(t, checks_that_stay_with_a_moved_instance_lose_their_results);
-    tcase_add_loop_test(t, a_report_lasts_for_the_rest_of_its_ttl_after_a_stop, 0,
-                        sizeof(stops) / sizeof(stops[0]));
-    tcase_add_test(t, the_hash_of_a_target_is_stable);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down);

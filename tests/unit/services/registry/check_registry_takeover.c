@@ -55,7 +55,7 @@ static void play(const char *old, const char *new, char step)
         hs_registry_note_pass(r, beat("c")->target);
 }
 
-START_TEST(only_the_directive_replaces_an_instance)
+TEST(only_the_directive_replaces_an_instance, .loops = 2 * ROWS(histories))
 {
     int row = _i / 2;
     r->conf.replaces_on_reuse = _i % 2 == 1;
@@ -72,9 +72,8 @@ START_TEST(only_the_directive_replaces_an_instance)
     if (strchr(strrchr(histories[row].steps, 'n'), 'd') == NULL)
         ACCEPTS(hs_registry_deregister(r, "billing"));
 }
-END_TEST
 
-START_TEST(a_recovery_is_in_doubt_for_a_minute)
+TEST(a_recovery_is_in_doubt_for_a_minute)
 {
     ACCEPTS(hs_registry_register(r, fields(WEB)));
     struct hs_fields registered = hs_fields_of(&r->registered);
@@ -86,16 +85,5 @@ START_TEST(a_recovery_is_in_doubt_for_a_minute)
     ck_assert_ptr_null(takeover_contest(&r->beats, registered, fields(SAME), now));
     ck_assert_str_eq(takeover_contest(&r->beats, registered, fields(SAME), now - 1), "web");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("registry_takeover");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_loop_test(t, only_the_directive_replaces_an_instance, 0,
-                        2 * sizeof(histories) / sizeof(histories[0]));
-    tcase_add_test(t, a_recovery_is_in_doubt_for_a_minute);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down);

@@ -17,7 +17,7 @@ static void equal_epochs(bool equal)
     new->nodes[5].config_epoch = old->nodes[5].config_epoch = equal ? 2 : 6;
 }
 
-START_TEST(a_condition_that_must_last_is_told_once_and_its_end_once)
+TEST(a_condition_that_must_last_is_told_once_and_its_end_once)
 {
     equal_epochs(true);
     look();
@@ -42,9 +42,8 @@ START_TEST(a_condition_that_must_last_is_told_once_and_its_end_once)
     ck_no_more();
     ck_assert_uint_eq(w->now[HS_CONDITION_EQUAL_EPOCHS], 0);
 }
-END_TEST
 
-START_TEST(one_that_does_not_last_is_not_told)
+TEST(one_that_does_not_last_is_not_told)
 {
     equal_epochs(true);
     look();
@@ -56,9 +55,8 @@ START_TEST(one_that_does_not_last_is_not_told)
     look();
     ck_no_more();
 }
-END_TEST
 
-START_TEST(masters_without_slots_have_no_epochs_to_settle)
+TEST(masters_without_slots_have_no_epochs_to_settle)
 {
     new->nodes[5].config_epoch = old->nodes[5].config_epoch = 2;
     look();
@@ -66,9 +64,8 @@ START_TEST(masters_without_slots_have_no_epochs_to_settle)
     look();
     ck_no_more();
 }
-END_TEST
 
-START_TEST(what_only_a_new_version_can_bring_lasts_while_that_stands)
+TEST(what_only_a_new_version_can_bring_lasts_while_that_stands)
 {
     equal_epochs(true);
     look();
@@ -89,7 +86,6 @@ START_TEST(what_only_a_new_version_can_bring_lasts_while_that_stands)
     look();
     ck_assert_uint_eq(w->tracked_n, 1);
 }
-END_TEST
 
 static void split(void)
 {
@@ -186,7 +182,7 @@ static const struct {
     {HS_EVENTS_CERTIFICATE_EXPIRED, certificate, "ends_in_s=-100000000"},
 };
 
-START_TEST(every_condition_is_named_begins_once_and_ends_once)
+TEST(every_condition_is_named_begins_once_and_ends_once, .loops = ROWS(conditions))
 {
     for (int i = 0; i < 8; i++) {
         conditions[_i].make();
@@ -210,10 +206,9 @@ START_TEST(every_condition_is_named_begins_once_and_ends_once)
     look();
     ck_no_more();
 }
-END_TEST
 
 /* A node of our own kind may follow another: a store is beside each. */
-START_TEST(a_replica_is_told_of_only_if_it_wants_data_or_is_to_be_none)
+TEST(a_replica_is_told_of_only_if_it_wants_data_or_is_to_be_none)
 {
     follower();
     watches_only = false;
@@ -229,9 +224,8 @@ START_TEST(a_replica_is_told_of_only_if_it_wants_data_or_is_to_be_none)
     look();
     ck_told(HS_EVENTS_FOLLOWER_OVER, NULL);
 }
-END_TEST
 
-START_TEST(a_certificate_is_told_a_week_before_its_end_and_at_its_end)
+TEST(a_certificate_is_told_a_week_before_its_end_and_at_its_end)
 {
     certificate_end_s = now.wall.ms / 1000 + 7 * 86400 + 1;
     look();
@@ -245,10 +239,9 @@ START_TEST(a_certificate_is_told_a_week_before_its_end_and_at_its_end)
     ck_told(HS_EVENTS_CERTIFICATE_ENDS_OVER, "ends_in_s=604800 lasted_ms=604800000");
     ck_no_more();
 }
-END_TEST
 
 /* Foreign senders fill the table: the one too many is counted, not told. */
-START_TEST(conditions_have_a_bound)
+TEST(conditions_have_a_bound)
 {
     foreign();
     struct look k = {.new = new, .now = now, .timeout_ms = TIMEOUT_MS, .save_error = ""};
@@ -270,7 +263,6 @@ START_TEST(conditions_have_a_bound)
     ck_assert_uint_eq(w->counters[EVENTS_lines_dropped],
                       2 * EVENTS_CONDITIONS_MAX - EVENTS_LINES_BURST - 30);
 }
-END_TEST
 
 /* ---- TLS ---- */
 
@@ -283,7 +275,7 @@ static void refuse(const char *ip, uint16_t port, uint32_t times)
     look();
 }
 
-START_TEST(a_node_whose_tls_fails_again_and_again_is_told_of_until_it_does_not)
+TEST(a_node_whose_tls_fails_again_and_again_is_told_of_until_it_does_not)
 {
     refuse("10.0.0.1", 17001, 2);
     ck_no_more();
@@ -298,9 +290,8 @@ START_TEST(a_node_whose_tls_fails_again_and_again_is_told_of_until_it_does_not)
     ck_told(HS_EVENTS_TLS_REFUSED_OVER, NULL);
     ck_no_more();
 }
-END_TEST
 
-START_TEST(in_the_log_a_condition_names_its_node_in_fields)
+TEST(in_the_log_a_condition_names_its_node_in_fields)
 {
     char path[] = "/tmp/check_watch_conditions.XXXXXX", line[2048] = "";
     int fd = mkstemp(path);
@@ -316,9 +307,8 @@ START_TEST(in_the_log_a_condition_names_its_node_in_fields)
     close(fd);
     unlink(path);
 }
-END_TEST
 
-START_TEST(of_nodes_at_one_address_the_one_without_a_link_was_refused)
+TEST(of_nodes_at_one_address_the_one_without_a_link_was_refused)
 {
     strcpy(new->nodes[2].ip, "10.0.0.1");
     strcpy(old->nodes[2].ip, "10.0.0.1");
@@ -328,9 +318,8 @@ START_TEST(of_nodes_at_one_address_the_one_without_a_link_was_refused)
     ck_told(HS_EVENTS_TLS_REFUSED, ABOUT_B " direction=from reason=certificate%20has%20expired");
     ck_no_more();
 }
-END_TEST
 
-START_TEST(where_it_cannot_be_told_apart_the_address_is_named)
+TEST(where_it_cannot_be_told_apart_the_address_is_named)
 {
     strcpy(new->nodes[2].ip, "10.0.0.1");
     strcpy(old->nodes[2].ip, "10.0.0.1");
@@ -339,18 +328,16 @@ START_TEST(where_it_cannot_be_told_apart_the_address_is_named)
                                    "reason=certificate%20has%20expired");
     ck_no_more();
 }
-END_TEST
 
-START_TEST(strangers_whose_tls_fails_are_not_told_of)
+TEST(strangers_whose_tls_fails_are_not_told_of)
 {
     refuse("10.0.0.99", 0, 300);
     refuse("10.0.0.1", 17002, 300); /* our dial, before it moved */
     refuse("10.0.0.0", 0, 300);     /* the address of this node itself */
     ck_no_more();
 }
-END_TEST
 
-START_TEST(a_peer_that_was_never_heard_has_no_negative_silence)
+TEST(a_peer_that_was_never_heard_has_no_negative_silence)
 {
     for (int i = 0; i < 2; i++) {
         pass(TIMEOUT_MS);
@@ -360,29 +347,10 @@ START_TEST(a_peer_that_was_never_heard_has_no_negative_silence)
     }
     ck_told(HS_EVENTS_ONE_WAY, ABOUT_B " direction=to silent_ms=1500");
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
     hs_log_set_level(HS_LOG_NOTHING);
-    Suite *s = suite_create("watch_conditions");
-    TCase *tc = tcase_create("conditions");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_condition_that_must_last_is_told_once_and_its_end_once);
-    tcase_add_test(tc, one_that_does_not_last_is_not_told);
-    tcase_add_test(tc, masters_without_slots_have_no_epochs_to_settle);
-    tcase_add_test(tc, what_only_a_new_version_can_bring_lasts_while_that_stands);
-    tcase_add_loop_test(tc, every_condition_is_named_begins_once_and_ends_once, 0,
-                        (int)(sizeof(conditions) / sizeof(conditions[0])));
-    tcase_add_test(tc, a_replica_is_told_of_only_if_it_wants_data_or_is_to_be_none);
-    tcase_add_test(tc, a_certificate_is_told_a_week_before_its_end_and_at_its_end);
-    tcase_add_test(tc, conditions_have_a_bound);
-    tcase_add_test(tc, a_node_whose_tls_fails_again_and_again_is_told_of_until_it_does_not);
-    tcase_add_test(tc, in_the_log_a_condition_names_its_node_in_fields);
-    tcase_add_test(tc, of_nodes_at_one_address_the_one_without_a_link_was_refused);
-    tcase_add_test(tc, where_it_cannot_be_told_apart_the_address_is_named);
-    tcase_add_test(tc, strangers_whose_tls_fails_are_not_told_of);
-    tcase_add_test(tc, a_peer_that_was_never_heard_has_no_negative_silence);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = setup, .teardown = teardown);

@@ -4,16 +4,15 @@
 
 #include "hearsay/catalog.h"
 
-START_TEST(equal_views_tell_nothing)
+TEST(equal_views_tell_nothing)
 {
     look();
     pass(60000);
     look();
     ck_no_more();
 }
-END_TEST
 
-START_TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
+TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
 {
     new->nodes[1].flags |= HS_NODE_PFAIL;
     new->nodes[1].ping_sent_ms = new->taken_ms - 2100;
@@ -39,9 +38,8 @@ START_TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
     ck_told(HS_EVENTS_PFAIL_OVER, ABOUT_B " slots=4096 after_ms=0");
     ck_no_more();
 }
-END_TEST
 
-START_TEST(a_hold_is_told_with_its_earliest_end)
+TEST(a_hold_is_told_with_its_earliest_end)
 {
     old->nodes[1].is_doubted = new->nodes[1].is_doubted = new->nodes[1].is_unstable = true;
     new->nodes[1].steady_ms = new->taken_ms + 29500;
@@ -53,9 +51,8 @@ START_TEST(a_hold_is_told_with_its_earliest_end)
     ck_told(HS_EVENTS_UNSTABLE_OVER, ABOUT_B " state=pfail");
     ck_no_more();
 }
-END_TEST
 
-START_TEST(a_failover_is_told_as_role_slots_and_switch)
+TEST(a_failover_is_told_as_role_slots_and_switch)
 {
     old->nodes[5].flags = HS_NODE_SLAVE;
     old->nodes[5].master = 1;
@@ -71,7 +68,6 @@ START_TEST(a_failover_is_told_as_role_slots_and_switch)
             " new_address=10.0.0.5:7005@17005 slots=4096 epoch=9 no_master_ms=0 silent_ms=0");
     ck_no_more();
 }
-END_TEST
 
 static void fail_over(void)
 {
@@ -84,7 +80,7 @@ static void fail_over(void)
 
 /* It counts from the last sign of the old master; the end of its connection is one, if nobody had
  * suspected it before. */
-START_TEST(a_switch_tells_how_long_there_was_no_master)
+TEST(a_switch_tells_how_long_there_was_no_master, .loops = 5)
 {
     static const struct {
         uint16_t flags; /* when the connection ends; 0: before */
@@ -124,9 +120,8 @@ START_TEST(a_switch_tells_how_long_there_was_no_master)
     ck_assert_uint_eq(w->counters[EVENTS_no_master_ms], (uint64_t)got.no_master_ms);
     ck_assert(!hs_events_last_switch(w, &other, &got));
 }
-END_TEST
 
-START_TEST(slots_that_move_between_masters_are_no_switch)
+TEST(slots_that_move_between_masters_are_no_switch)
 {
     new->owner[0] = new->owner[2] = new->owner[3] = 1;
     new->owner[7] = HS_TOPO_NONE;
@@ -135,10 +130,9 @@ START_TEST(slots_that_move_between_masters_are_no_switch)
     ck_told(HS_EVENTS_SLOTS, "old=" A " old_name=- new=- new_name=- slots=7 n=1");
     ck_no_more();
 }
-END_TEST
 
 /* Servers have a master without slots follow whoever got its last one. */
-START_TEST(a_master_that_was_emptied_and_follows_is_no_switch)
+TEST(a_master_that_was_emptied_and_follows_is_no_switch)
 {
     for (uint32_t s = 0; s < 4096; s++)
         new->owner[s] = 1;
@@ -150,10 +144,9 @@ START_TEST(a_master_that_was_emptied_and_follows_is_no_switch)
     ck_told(HS_EVENTS_SLOTS, "old=" A " old_name=- new=" B " new_name=- slots=0-4095 n=4096");
     ck_no_more();
 }
-END_TEST
 
 /* Every second slot: 2048 ranges, of which 16 are told. */
-START_TEST(many_ranges_are_cut_and_still_counted)
+TEST(many_ranges_are_cut_and_still_counted)
 {
     for (uint32_t s = 0; s < 4096; s += 2)
         new->owner[s] = 1;
@@ -165,9 +158,8 @@ START_TEST(many_ranges_are_cut_and_still_counted)
     ck_assert_ptr_nonnull(
         strstr(t.text, "slots=0,2,4,6,8,10,12,14,16,18,20,22,24,26,28,30,+ n=2048"));
 }
-END_TEST
 
-START_TEST(places_of_nodes_do_not_matter)
+TEST(places_of_nodes_do_not_matter)
 {
     struct hs_topo_node n = new->nodes[1];
     new->nodes[1] = new->nodes[2];
@@ -178,9 +170,8 @@ START_TEST(places_of_nodes_do_not_matter)
     look();
     ck_no_more();
 }
-END_TEST
 
-START_TEST(who_comes_and_who_goes_is_told_and_handshakes_are_not)
+TEST(who_comes_and_who_goes_is_told_and_handshakes_are_not)
 {
     new->nodes[5].id = id_of(7);
     new->nodes[4].flags |= HS_NODE_HANDSHAKE;
@@ -190,9 +181,8 @@ START_TEST(who_comes_and_who_goes_is_told_and_handshakes_are_not)
     ck_told(HS_EVENTS_NODE_GONE, ABOUT_F "master master=- slots=0");
     ck_no_more();
 }
-END_TEST
 
-START_TEST(addresses_names_links_votes_and_state_are_told_with_old_and_new)
+TEST(addresses_names_links_votes_and_state_are_told_with_old_and_new)
 {
     strcpy(new->nodes[1].ip, "10.1.1.1");
     old->nodes[1].nodename = "x";
@@ -210,11 +200,10 @@ START_TEST(addresses_names_links_votes_and_state_are_told_with_old_and_new)
     ck_told(HS_EVENTS_STATE, "old=ok new=fail slots_ok=0 slots_pfail=0 slots_fail=0 size=4");
     ck_no_more();
 }
-END_TEST
 
 /* ---- the journal ---- */
 
-START_TEST(who_connects_to_us_is_told_without_a_new_version)
+TEST(who_connects_to_us_is_told_without_a_new_version)
 {
     new->nodes[1].link_from_ms = 0;
     look_again();
@@ -225,18 +214,16 @@ START_TEST(who_connects_to_us_is_told_without_a_new_version)
     ck_told(HS_EVENTS_LINK, ABOUT_B " direction=from");
     ck_no_more();
 }
-END_TEST
 
-START_TEST(links_that_open_on_demand_are_no_events)
+TEST(links_that_open_on_demand_are_no_events)
 {
     new->nodes[1].link_to_ms = new->nodes[1].link_from_ms = 0;
     new->nodes[1].mesh = HS_TOPO_INDIRECT;
     look_again();
     ck_no_more();
 }
-END_TEST
 
-START_TEST(a_late_reader_is_told_how_much_it_missed)
+TEST(a_late_reader_is_told_how_much_it_missed)
 {
     uint64_t seq = hs_events_newest(w), first = seq, lost = 0;
     struct hs_events_entry t;
@@ -255,9 +242,8 @@ START_TEST(a_late_reader_is_told_how_much_it_missed)
     ck_assert_uint_eq(lost, 3);
     ck_assert(!hs_events_next(w, &seq, &t, &lost));
 }
-END_TEST
 
-START_TEST(an_event_lists_all_tags_of_a_node)
+TEST(an_event_lists_all_tags_of_a_node)
 {
     new->nodes[1].tags = "a=\nb=-\nc=x y=\n";
     look();
@@ -269,9 +255,8 @@ START_TEST(an_event_lists_all_tags_of_a_node)
     look();
     ck_told(HS_EVENTS_TAGS, ABOUT_B);
 }
-END_TEST
 
-START_TEST(a_line_never_outgrows_its_event)
+TEST(a_line_never_outgrows_its_event)
 {
     char huge[600];
     memset(huge, '"', sizeof(huge) - 1);
@@ -285,9 +270,8 @@ START_TEST(a_line_never_outgrows_its_event)
     ck_assert_uint_eq(strlen(l.text), l.n);
     ck_assert_ptr_nonnull(strstr(l.text, "role=master"));
 }
-END_TEST
 
-START_TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down)
+TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down, .loops = 2)
 {
     struct hs_events_switch got;
     struct hs_node_id id = id_of(1);
@@ -301,10 +285,9 @@ START_TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down
     ck_assert(hs_events_last_switch(w, &id, &got));
     ck_assert_int_eq(got.no_master_ms, _i == 0 ? 2100 : -1);
 }
-END_TEST
 
 /* The last node takes the place of a removed node. Node 2 differs too, but the patch omits it. */
-START_TEST(a_patch_is_compared_only_where_it_has_changed)
+TEST(a_patch_is_compared_only_where_it_has_changed)
 {
     old->serial = new->base_serial = 7;
     new->is_patch = true;
@@ -321,9 +304,8 @@ START_TEST(a_patch_is_compared_only_where_it_has_changed)
     ck_told(HS_EVENTS_NODE_GONE, NULL);
     ck_no_more();
 }
-END_TEST
 
-START_TEST(a_held_down_instance_that_becomes_the_last_one_is_told)
+TEST(a_held_down_instance_that_becomes_the_last_one_is_told)
 {
     old->serial = new->base_serial = 7;
     for (struct hs_topo *t = old; t != NULL; t = t == old ? new : NULL) {
@@ -346,34 +328,10 @@ START_TEST(a_held_down_instance_that_becomes_the_last_one_is_told)
     ck_told(HS_EVENTS_SERVICE, NULL);
     ck_no_more();
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
     hs_log_set_level(HS_LOG_NOTHING);
-    Suite *s = suite_create("watch_look");
-    TCase *tc = tcase_create("look");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, equal_views_tell_nothing);
-    tcase_add_test(tc, suspicion_and_verdict_are_told_with_their_slots_and_quorum);
-    tcase_add_test(tc, a_hold_is_told_with_its_earliest_end);
-    tcase_add_test(tc, a_failover_is_told_as_role_slots_and_switch);
-    tcase_add_loop_test(tc, a_switch_tells_how_long_there_was_no_master, 0, 5);
-    tcase_add_test(tc, slots_that_move_between_masters_are_no_switch);
-    tcase_add_test(tc, a_master_that_was_emptied_and_follows_is_no_switch);
-    tcase_add_test(tc, many_ranges_are_cut_and_still_counted);
-    tcase_add_test(tc, places_of_nodes_do_not_matter);
-    tcase_add_test(tc, a_patch_is_compared_only_where_it_has_changed);
-    tcase_add_test(tc, a_held_down_instance_that_becomes_the_last_one_is_told);
-    tcase_add_test(tc, who_comes_and_who_goes_is_told_and_handshakes_are_not);
-    tcase_add_test(tc, addresses_names_links_votes_and_state_are_told_with_old_and_new);
-    tcase_add_test(tc, who_connects_to_us_is_told_without_a_new_version);
-    tcase_add_test(tc, links_that_open_on_demand_are_no_events);
-    tcase_add_test(tc, a_late_reader_is_told_how_much_it_missed);
-    tcase_add_test(tc, a_line_never_outgrows_its_event);
-    tcase_add_test(tc, an_event_lists_all_tags_of_a_node);
-    tcase_add_loop_test(tc, an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down,
-                        0, 2);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = setup, .teardown = teardown);

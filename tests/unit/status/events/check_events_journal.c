@@ -20,7 +20,7 @@ static const char *text_of(uint64_t n, int row)
     return text;
 }
 
-START_TEST(the_oldest_event_is_whole_after_every_new_one)
+TEST(the_oldest_event_is_whole_after_every_new_one, .loops = ROWS(lengths))
 {
     struct hs_events *w = hs_events_create(&(struct hs_events_conf){.nodes_max = 1});
     uint64_t first = hs_events_first(w), wrong = 0;
@@ -34,15 +34,4 @@ START_TEST(the_oldest_event_is_whole_after_every_new_one)
     }
     ck_assert_uint_eq(wrong, 0);
     hs_events_destroy(w);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("watch_journal");
-    TCase *t = tcase_create("journal");
-    tcase_add_loop_test(t, the_oldest_event_is_whole_after_every_new_one, 0,
-                        sizeof(lengths) / sizeof(lengths[0]));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -22,7 +22,7 @@ static void setup_monitored(void)
     watches_only = true;
 }
 
-START_TEST(what_only_a_member_observes_is_not_reported)
+TEST(what_only_a_member_observes_is_not_reported)
 {
     old->nodes[5].flags = new->nodes[5].flags = HS_NODE_SLAVE;
     old->nodes[5].master = new->nodes[5].master = 0; /* not a replica of this node */
@@ -35,7 +35,6 @@ START_TEST(what_only_a_member_observes_is_not_reported)
     look_again();
     ck_told(HS_EVENTS_SAVE_FAILS, "error=full failures=3");
 }
-END_TEST
 
 /* F replaces B. Returns no_master_ms. */
 static int64_t fail_over(void)
@@ -52,23 +51,21 @@ static int64_t fail_over(void)
     return found.no_master_ms;
 }
 
-START_TEST(a_master_that_is_still_connected_handed_over)
+TEST(a_master_that_is_still_connected_handed_over)
 {
     new->nodes[1].pong_received_ms = now.wall.ms - 900;
     ck_assert_int_eq(fail_over(), 0);
 }
-END_TEST
 
-START_TEST(without_a_guard_the_outage_starts_at_the_first_unanswered_ping)
+TEST(without_a_guard_the_outage_starts_at_the_first_unanswered_ping)
 {
     new->nodes[1].flags |= HS_NODE_FAIL;
     new->nodes[1].pong_received_ms = now.wall.ms - 9000;
     new->nodes[1].ping_sent_ms = now.wall.ms - 3000;
     ck_assert_int_eq(fail_over(), 3000);
 }
-END_TEST
 
-START_TEST(a_guards_first_sign_counts_even_if_the_servers_noticed_nothing)
+TEST(a_guards_first_sign_counts_even_if_the_servers_noticed_nothing)
 {
     int64_t before_ms = hs_clock().wall.ms;
     hs_events_note_crash(w, &(struct hs_node_id){B}, 7);
@@ -78,18 +75,16 @@ START_TEST(a_guards_first_sign_counts_even_if_the_servers_noticed_nothing)
     new->taken_ms = noted_ms + 50;
     ck_assert_int_eq(fail_over(), 57);
 }
-END_TEST
 
-START_TEST(the_guard_that_promoted_gives_the_one_duration)
+TEST(the_guard_that_promoted_gives_the_one_duration)
 {
     hs_events_note_crash(w, &(struct hs_node_id){B}, 7);
     hs_events_note_replaced(w, &(struct hs_node_id){B}, 129);
     ck_assert_int_eq(fail_over(), 129);
     ck_assert_uint_eq(w->counters[EVENTS_no_master_ms], 129);
 }
-END_TEST
 
-START_TEST(an_earlier_crash_does_not_make_a_switchover_an_outage)
+TEST(an_earlier_crash_does_not_make_a_switchover_an_outage, .loops = 2)
 {
     hs_events_note_crash(w, &(struct hs_node_id){B}, 7);
     if (_i == 0)
@@ -98,15 +93,13 @@ START_TEST(an_earlier_crash_does_not_make_a_switchover_an_outage)
         new->taken_ms = hs_clock().wall.ms + TIMEOUT_MS;
     ck_assert_int_eq(fail_over(), 0);
 }
-END_TEST
 
-START_TEST(values_from_other_modules_are_escaped)
+TEST(values_from_other_modules_are_escaped)
 {
     const struct hs_log_field fields[] = {{"address", "a b=c"}, {"node", ""}};
     hs_events_tell_fields(w, HS_EVENTS_MONITOR_FOREIGN, fields, 2);
     ck_told(HS_EVENTS_MONITOR_FOREIGN, "address=a%20b%3Dc node=-");
 }
-END_TEST
 
 /* ---- the thread, with both snapshots ---- */
 
@@ -134,7 +127,7 @@ static void follow(struct hs_snapshot *s, struct hs_published *p, struct hs_topo
     hs_events_run(w);
 }
 
-START_TEST(only_changes_of_a_known_monitored_cluster_are_events)
+TEST(only_changes_of_a_known_monitored_cluster_are_events)
 {
     static struct hs_published views[6];
     struct hs_topo *guards = masters(), *empty = hs_topo_create(1, 0, 0);
@@ -158,22 +151,10 @@ START_TEST(only_changes_of_a_known_monitored_cluster_are_events)
     hs_topo_destroy(guards);
     hs_topo_destroy(empty);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
     hs_log_set_level(HS_LOG_NOTHING);
-    Suite *s = suite_create("watch_monitored");
-    TCase *tc = tcase_create("monitored");
-    tcase_add_checked_fixture(tc, setup_monitored, teardown);
-    tcase_add_test(tc, what_only_a_member_observes_is_not_reported);
-    tcase_add_test(tc, a_master_that_is_still_connected_handed_over);
-    tcase_add_test(tc, without_a_guard_the_outage_starts_at_the_first_unanswered_ping);
-    tcase_add_test(tc, a_guards_first_sign_counts_even_if_the_servers_noticed_nothing);
-    tcase_add_test(tc, the_guard_that_promoted_gives_the_one_duration);
-    tcase_add_loop_test(tc, an_earlier_crash_does_not_make_a_switchover_an_outage, 0, 2);
-    tcase_add_test(tc, values_from_other_modules_are_escaped);
-    tcase_add_test(tc, only_changes_of_a_known_monitored_cluster_are_events);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = setup_monitored, .teardown = teardown);

@@ -24,7 +24,7 @@ static void keep(void *p)
     (void)p;
 }
 
-START_TEST(time_in_which_others_ran_is_not_its_own)
+TEST(time_in_which_others_ran_is_not_its_own)
 {
     static struct hs_published views[2];
     struct hs_snapshot *snapshot = hs_snapshot_create(1, keep);
@@ -52,19 +52,4 @@ START_TEST(time_in_which_others_ran_is_not_its_own)
     hs_snapshot_destroy(snapshot);
     for (int i = 0; i < 2; i++)
         hs_topo_destroy(views[i].topo);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("watch pace");
-    TCase *t = tcase_create("pace");
-    tcase_add_test(t, time_in_which_others_ran_is_not_its_own);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
 }

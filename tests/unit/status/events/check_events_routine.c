@@ -49,7 +49,7 @@ static void read_events(uint64_t *position, char text[TOLD_SIZE])
                               e.text);
 }
 
-START_TEST(each_combination_of_changes)
+TEST(each_combination_of_changes, .loops = COMBINATIONS)
 {
     char by_owner[TOLD_SIZE], by_thread[TOLD_SIZE];
     uint64_t position = hs_events_newest(w);
@@ -69,9 +69,8 @@ START_TEST(each_combination_of_changes)
     ck_assert_str_eq(by_owner, is_routine ? by_thread : "");
     ck_assert((_i & TAGS) == 0 || strstr(by_thread, "a=b") != NULL);
 }
-END_TEST
 
-START_TEST(the_first_view_is_left_to_the_thread)
+TEST(the_first_view_is_left_to_the_thread)
 {
     change(TAGS);
     ck_assert(!hs_events_take_routine(w, &after));
@@ -79,21 +78,5 @@ START_TEST(the_first_view_is_left_to_the_thread)
     look();
     ck_told(HS_EVENTS_TAGS, NULL);
 }
-END_TEST
 
-static Suite *suite(void)
-{
-    Suite *s = suite_create("routine events");
-    TCase *t = tcase_create("routine");
-
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, each_combination_of_changes, 0, COMBINATIONS);
-    tcase_add_test(t, the_first_view_is_left_to_the_thread);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    return hs_test_main(suite());
-}
+FIXTURE(.setup = setup, .teardown = teardown);

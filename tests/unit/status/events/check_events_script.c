@@ -102,7 +102,13 @@ static const char *output(void)
 static const struct hs_script_conf quick = {
     .limit_ms = 2 * WAIT_MS, .retry_ms = 10, .tries_max = 3, .running_max = 2, .queue_max = 4};
 
-START_TEST(it_gets_name_and_line_as_two_arguments_and_nothing_of_ours)
+/* In an emulator, posix_spawn() returns before the program has begun, or has failed to. */
+static const char *emulated_spawn(void)
+{
+    return prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0) != 0 ? "posix_spawn() is emulated" : NULL;
+}
+
+TEST(it_gets_name_and_line_as_two_arguments_and_nothing_of_ours)
 {
     setenv("HEARSAY_TEST_SECRET", "x", 1);
     begin("{ echo \"$#\"; echo \"$1\"; echo \"$2\"; env | grep -c SECRET; ls /proc/self/fd | wc -l;"
@@ -114,9 +120,8 @@ START_TEST(it_gets_name_and_line_as_two_arguments_and_nothing_of_ours)
     /* 0, 1, 2 and the directory that ls reads */
     ck_assert_str_eq(output(), "2\n+fail\nnode=$(touch /tmp/no);`id` name='x\" ; y\n0\n4\n");
 }
-END_TEST
 
-START_TEST(it_is_called_for_urgent_events_only)
+TEST(it_is_called_for_urgent_events_only)
 {
     begin("echo $1 >>$D/out", quick);
     tell(HS_EVENTS_EPOCH, "old=1 new=2");
@@ -125,9 +130,8 @@ START_TEST(it_is_called_for_urgent_events_only)
     stop();
     ck_assert_str_eq(output(), "+state\n");
 }
-END_TEST
 
-START_TEST(code_1_is_tried_again_until_it_works)
+TEST(code_1_is_tried_again_until_it_works)
 {
     begin("echo x >>$D/out; test $(wc -l <$D/out) -ge 3", quick);
     tell(HS_EVENTS_FAIL, "node=x");
@@ -136,9 +140,8 @@ START_TEST(code_1_is_tried_again_until_it_works)
     ck_assert_str_eq(output(), "x\nx\nx\n");
     ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_retries), 2);
 }
-END_TEST
 
-START_TEST(after_so_many_tries_it_is_given_up)
+TEST(after_so_many_tries_it_is_given_up)
 {
     begin("echo x >>$D/out; exit 1", quick);
     tell(HS_EVENTS_FAIL, "node=x");
@@ -146,9 +149,8 @@ START_TEST(after_so_many_tries_it_is_given_up)
     stop();
     ck_assert_str_eq(output(), "x\nx\nx\n");
 }
-END_TEST
 
-START_TEST(any_other_code_is_not_tried_again)
+TEST(any_other_code_is_not_tried_again)
 {
     begin("echo x >>$D/out; exit 2", quick);
     tell(HS_EVENTS_FAIL, "node=x");
@@ -157,11 +159,10 @@ START_TEST(any_other_code_is_not_tried_again)
     ck_assert_str_eq(output(), "x\n");
     ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_retries), 0);
 }
-END_TEST
 
 /* It ignores what can be ignored, and has a child of its own. With more time each try,
  * as it has to get that far. */
-START_TEST(at_its_limit_it_is_killed_with_all_it_started)
+TEST(at_its_limit_it_is_killed_with_all_it_started)
 {
     struct hs_script_conf conf = quick;
     int child = 0;
@@ -191,7 +192,6 @@ START_TEST(at_its_limit_it_is_killed_with_all_it_started)
         usleep(1000);
     }
 }
-END_TEST
 
 static void go(void)
 {
@@ -200,7 +200,7 @@ static void go(void)
     fclose(fopen(file, "w"));
 }
 
-START_TEST(no_more_run_at_once_than_may_and_the_oldest_waiting_gives_way)
+TEST(no_more_run_at_once_than_may_and_the_oldest_waiting_gives_way)
 {
     begin("echo $1 $2 >>$D/out; while ! test -e $D/go; do sleep 0.02; done", quick);
     tell(HS_EVENTS_FAIL, "n=1");
@@ -221,9 +221,8 @@ START_TEST(no_more_run_at_once_than_may_and_the_oldest_waiting_gives_way)
     ck_assert_ptr_null(strstr(output(), "n=4\n"));
     ck_assert_ptr_nonnull(strstr(output(), "+lost n=2\n"));
 }
-END_TEST
 
-START_TEST(in_a_storm_of_suspicions_the_verdicts_get_through)
+TEST(in_a_storm_of_suspicions_the_verdicts_get_through)
 {
     begin("echo $1 $2 >>$D/out; while ! test -e $D/go; do sleep 0.02; done", quick);
     tell(HS_EVENTS_PFAIL, "n=1");
@@ -242,9 +241,8 @@ START_TEST(in_a_storm_of_suspicions_the_verdicts_get_through)
     ck_assert_ptr_nonnull(strstr(output(), "+fail n=5\n"));
     ck_assert_ptr_nonnull(strstr(output(), "+lost n=51\n"));
 }
-END_TEST
 
-START_TEST(a_stop_kills_what_runs_at_once)
+TEST(a_stop_kills_what_runs_at_once, .skip = emulated_spawn())
 {
     begin("sleep 987", quick);
     tell(HS_EVENTS_FAIL, "node=x");
@@ -253,9 +251,8 @@ START_TEST(a_stop_kills_what_runs_at_once)
     stop();
     ck_assert_int_lt(hs_clock().mono.ms - from, WAIT_MS);
 }
-END_TEST
 
-START_TEST(one_that_cannot_be_started_is_tried_again_and_given_up)
+TEST(one_that_cannot_be_started_is_tried_again_and_given_up, .skip = emulated_spawn())
 {
     begin("true", quick);
     ck_assert_int_eq(unlink(path), 0);
@@ -264,9 +261,8 @@ START_TEST(one_that_cannot_be_started_is_tried_again_and_given_up)
     ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_runs), 3);
     stop();
 }
-END_TEST
 
-START_TEST(orphans_are_reaped_and_the_status_of_a_run_is_not_taken)
+TEST(orphans_are_reaped_and_the_status_of_a_run_is_not_taken, .skip = emulated_spawn())
 {
     enum { RUNS = 64 };
     struct hs_script_conf conf = quick;
@@ -289,36 +285,10 @@ START_TEST(orphans_are_reaped_and_the_status_of_a_run_is_not_taken)
     ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_retries), 0);
     stop();
 }
-END_TEST
 
-/* There posix_spawn() returns before the program has begun, or could not. */
-static bool in_an_emulator(void)
+static void prepare(void)
 {
-    return prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0) != 0;
-}
-
-int main(void)
-{
-    Suite *s = suite_create("watch_script");
-    TCase *tc = tcase_create("script");
     hs_log_set_level(HS_LOG_NOTHING);
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, it_gets_name_and_line_as_two_arguments_and_nothing_of_ours);
-    tcase_add_test(tc, it_is_called_for_urgent_events_only);
-    tcase_add_test(tc, code_1_is_tried_again_until_it_works);
-    tcase_add_test(tc, after_so_many_tries_it_is_given_up);
-    tcase_add_test(tc, any_other_code_is_not_tried_again);
-    tcase_add_test(tc, at_its_limit_it_is_killed_with_all_it_started);
-    tcase_add_test(tc, no_more_run_at_once_than_may_and_the_oldest_waiting_gives_way);
-    tcase_add_test(tc, in_a_storm_of_suspicions_the_verdicts_get_through);
-    if (in_an_emulator()) {
-        fprintf(stderr, "skipped: three tests, since posix_spawn() is emulated\n");
-    } else {
-        tcase_add_test(tc, a_stop_kills_what_runs_at_once);
-        tcase_add_test(tc, one_that_cannot_be_started_is_tried_again_and_given_up);
-        tcase_add_test(tc, orphans_are_reaped_and_the_status_of_a_run_is_not_taken);
-    }
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = setup, .teardown = teardown, .timeout_s = 120);

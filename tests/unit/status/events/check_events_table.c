@@ -83,7 +83,7 @@ static void write_page(const char *from, const char *to)
     fclose(f);
 }
 
-START_TEST(the_page_has_the_table_as_it_is)
+TEST(the_page_has_the_table_as_it_is)
 {
     render();
     load();
@@ -98,9 +98,8 @@ START_TEST(the_page_has_the_table_as_it_is)
     ck_assert_msg(strlen(table) == (size_t)(to - from) && memcmp(table, from, strlen(table)) == 0,
                   PAGE " is not as the table is; write it with HS_UPDATE_DOCS=1");
 }
-END_TEST
 
-START_TEST(every_event_has_a_name_of_its_own_and_a_sentence)
+TEST(every_event_has_a_name_of_its_own_and_a_sentence)
 {
     for (uint32_t i = 0; i < HS_EVENTS_KINDS; i++) {
         const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i);
@@ -113,9 +112,8 @@ START_TEST(every_event_has_a_name_of_its_own_and_a_sentence)
             ck_assert_str_ne(r->name, hs_events_row((enum hs_events_kind)j)->name);
     }
 }
-END_TEST
 
-START_TEST(the_end_of_a_condition_stands_after_it_and_has_its_keys)
+TEST(the_end_of_a_condition_stands_after_it_and_has_its_keys)
 {
     for (uint32_t i = hs_events_of_condition(0); i < HS_EVENTS_KINDS; i += 2) {
         const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i);
@@ -126,24 +124,10 @@ START_TEST(the_end_of_a_condition_stands_after_it_and_has_its_keys)
         ck_assert(strncmp(r->fields, end->fields, strlen(r->fields)) == 0);
     }
 }
-END_TEST
 
-START_TEST(counters_are_named_after_conditions)
+TEST(counters_are_named_after_conditions)
 {
     uint32_t first = hs_events_counters_n() - 2 * HS_CONDITIONS;
     ck_assert_str_eq(hs_events_counter_name(first + 2 * HS_CONDITION_BUS_DENIED), "bus_denied");
     ck_assert_str_eq(hs_events_counter_name(first + 2 * HS_CONDITION_SPLIT + 1), "split_now");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("watch_table");
-    TCase *tc = tcase_create("table");
-    tcase_add_test(tc, the_page_has_the_table_as_it_is);
-    tcase_add_test(tc, every_event_has_a_name_of_its_own_and_a_sentence);
-    tcase_add_test(tc, the_end_of_a_condition_stands_after_it_and_has_its_keys);
-    tcase_add_test(tc, counters_are_named_after_conditions);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

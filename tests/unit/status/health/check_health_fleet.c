@@ -26,7 +26,7 @@ static bool review(enum hs_health_code code, bool holds, uint32_t members_n)
     return own.is_announced[code];
 }
 
-START_TEST(a_problem_that_comes_and_goes_changes_the_report_once)
+TEST(a_problem_that_comes_and_goes_changes_the_report_once)
 {
     char text[HS_SELF_REPORT_SIZE];
     ck_assert(!review(HS_HEALTH_SAVE_FAILS, true, 3));
@@ -39,25 +39,22 @@ START_TEST(a_problem_that_comes_and_goes_changes_the_report_once)
     ck_assert(review(HS_HEALTH_SAVE_FAILS, false, 3));
     ck_assert(!review(HS_HEALTH_SAVE_FAILS, false, 3));
 }
-END_TEST
 
-START_TEST(a_verdict_about_others_does_not_travel)
+TEST(a_verdict_about_others_does_not_travel)
 {
     for (int i = 0; i < 5; i++)
         ck_assert(!review(HS_HEALTH_NODE_DOWN, true, 3));
 }
-END_TEST
 
-START_TEST(the_last_member_of_a_large_fleet_waits_for_its_turn)
+TEST(the_last_member_of_a_large_fleet_waits_for_its_turn)
 {
     own.turn = UINT16_MAX;
     for (int i = 0; i < 5; i++)
         ck_assert(!review(HS_HEALTH_SAVE_FAILS, true, 5000));
     ck_assert(review(HS_HEALTH_SAVE_FAILS, true, 5000));
 }
-END_TEST
 
-START_TEST(all_problems_at_once_leave_whole_words)
+TEST(all_problems_at_once_leave_whole_words)
 {
     char text[HS_SELF_REPORT_SIZE], code[HS_PROBLEM_CODE_SIZE];
     uint32_t n = 0;
@@ -70,9 +67,8 @@ START_TEST(all_problems_at_once_leave_whole_words)
             ck_assert_int_lt(++c, HS_HEALTH_CODES);
     ck_assert_uint_gt(n, 10);
 }
-END_TEST
 
-START_TEST(a_peers_odd_text_is_never_shown)
+TEST(a_peers_odd_text_is_never_shown)
 {
     static const char *const texts[] = {NULL,
                                         "",
@@ -91,18 +87,5 @@ START_TEST(a_peers_odd_text_is_never_shown)
     ck_assert(hs_self_report_has(&later, "new-code"));
     ck_assert(!hs_self_report_has(&later, "other"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("health_fleet");
-    TCase *tc = tcase_create("reports");
-    tcase_add_checked_fixture(tc, setup, NULL);
-    tcase_add_test(tc, a_problem_that_comes_and_goes_changes_the_report_once);
-    tcase_add_test(tc, a_verdict_about_others_does_not_travel);
-    tcase_add_test(tc, the_last_member_of_a_large_fleet_waits_for_its_turn);
-    tcase_add_test(tc, all_problems_at_once_leave_whole_words);
-    tcase_add_test(tc, a_peers_odd_text_is_never_shown);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup);

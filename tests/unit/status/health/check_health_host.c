@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-START_TEST(a_saturated_owner_differs_from_a_starved_process)
+TEST(a_saturated_owner_differs_from_a_starved_process)
 {
     static struct hs_health_report report;
     struct hs_health_node node;
@@ -30,14 +30,4 @@ START_TEST(a_saturated_owner_differs_from_a_starved_process)
     ck_assert_int_eq(report.problems[0].code, HS_HEALTH_OWNER_SATURATED);
     ck_assert_ptr_nonnull(strstr(report.problems[0].evidence, "97 %"));
     hs_topo_destroy(t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("health_host");
-    TCase *t = tcase_create("threads");
-    tcase_add_test(t, a_saturated_owner_differs_from_a_starved_process);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

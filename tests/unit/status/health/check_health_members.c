@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-START_TEST(a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list)
+TEST(a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list)
 {
     static struct hs_health_report report;
     struct hs_health_node nodes[2];
@@ -27,7 +27,6 @@ START_TEST(a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list)
     ck_assert_mem_eq(report.problems[0].evidence, "node web at 10.0.0.1:7000 is unstable", 37);
     hs_topo_destroy(t);
 }
-END_TEST
 
 enum { MEMBERS_MAX = 300 };
 
@@ -91,7 +90,7 @@ static const struct {
     {{50, false}, {.ok_n = 3, .failed_n = 4}, true},
 };
 
-START_TEST(lost_members_within_the_tolerance_are_a_notice)
+TEST(lost_members_within_the_tolerance_are_a_notice, .loops = ROWS(tolerances))
 {
     struct losses l = tolerances[_i].losses;
     bool is_tolerated = tolerances[_i].is_tolerated;
@@ -101,9 +100,8 @@ START_TEST(lost_members_within_the_tolerance_are_a_notice)
     ck_assert_uint_eq(r->counts[HS_HEALTH_TOLERATED], is_tolerated ? down_n : 0);
     ck_assert_uint_eq(r->counts[HS_HEALTH_NODE_DOWN], is_tolerated ? 0 : down_n);
 }
-END_TEST
 
-START_TEST(only_a_connected_fleet_member_with_its_list_tolerates_losses)
+TEST(only_a_connected_fleet_member_with_its_list_tolerates_losses)
 {
     const struct losses one = {.ok_n = 9, .failed_n = 1};
     const struct hs_conf_share five = {.n = 5};
@@ -118,9 +116,8 @@ START_TEST(only_a_connected_fleet_member_with_its_list_tolerates_losses)
     ck_assert_uint_eq(assess(cut_off, five)->counts[HS_HEALTH_TOLERATED], 0);
     ck_assert_uint_eq(assess(plain, five)->counts[HS_HEALTH_TOLERATED], 0);
 }
-END_TEST
 
-START_TEST(the_restart_of_its_only_peer_is_no_outage_of_a_member)
+TEST(the_restart_of_its_only_peer_is_no_outage_of_a_member, .loops = 3)
 {
     static struct hs_health_report report;
     struct hs_health_node nodes[2];
@@ -133,9 +130,8 @@ START_TEST(the_restart_of_its_only_peer_is_no_outage_of_a_member)
     ck_assert_int_eq(report.verdict == HS_HEALTH_DOWN, _i != 1);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join)
+TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join, .loops = 2)
 {
     static struct hs_health_report report;
     struct hs_health_node nodes[2];
@@ -150,9 +146,8 @@ START_TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_joi
                              : "this node cannot join: refused");
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_rejection_is_named_although_the_last_error_is_another)
+TEST(a_rejection_is_named_although_the_last_error_is_another)
 {
     static struct hs_health_report report;
     struct hs_health_node nodes[2];
@@ -166,7 +161,6 @@ START_TEST(a_rejection_is_named_although_the_last_error_is_another)
     ck_assert_ptr_nonnull(strstr(report.problems[0].evidence, "seeds have rejected it"));
     hs_topo_destroy(t);
 }
-END_TEST
 
 static const struct {
     uint32_t ok_n, failed_n; /* in the zone c; ten members of the zone a are up */
@@ -178,7 +172,7 @@ static const struct {
     {0, 2, "2 members are down or unreachable"},
 };
 
-START_TEST(the_summary_names_a_zone_that_has_lost_most_members)
+TEST(the_summary_names_a_zone_that_has_lost_most_members, .loops = ROWS(zones))
 {
     struct hs_topo *t = fleet_with(
         (struct losses){.ok_n = 10 + zones[_i].ok_n, .failed_n = zones[_i].failed_n, .left_n = 4});
@@ -186,7 +180,6 @@ START_TEST(the_summary_names_a_zone_that_has_lost_most_members)
         t->nodes[ix].zone = ix < 10 ? "a" : "c";
     ck_assert_str_eq(assess(t, (struct hs_conf_share){0})->summary, zones[_i].summary);
 }
-END_TEST
 
 static struct hs_topo *fleet_with_one_named(void)
 {
@@ -197,7 +190,7 @@ static struct hs_topo *fleet_with_one_named(void)
     return t;
 }
 
-START_TEST(the_summary_names_a_drained_member_which_is_no_problem)
+TEST(the_summary_names_a_drained_member_which_is_no_problem)
 {
     struct hs_topo *t = fleet_with_one_named();
     t->nodes[3].is_drained = true;
@@ -206,9 +199,8 @@ START_TEST(the_summary_names_a_drained_member_which_is_no_problem)
                      "all members of the fleet are up; 1 is drained: db at 10.0.0.3:7380");
     ck_assert_uint_eq(r->problems_n, 0);
 }
-END_TEST
 
-START_TEST(a_member_with_another_set_of_keys_is_named)
+TEST(a_member_with_another_set_of_keys_is_named)
 {
     struct hs_topo *t = fleet_with_one_named();
     t->nodes[0].keys = t->nodes[1].keys = (struct hs_key_ids){{7, 9}};
@@ -218,25 +210,4 @@ START_TEST(a_member_with_another_set_of_keys_is_named)
     ck_assert_uint_eq(r->problems_n, 1);
     ck_assert_str_eq(r->problems[0].evidence,
                      "the keys of 1 member differ from the rest: db at 10.0.0.3:7380");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("health members");
-    TCase *t = tcase_create("assess");
-    tcase_add_test(t, a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list);
-    tcase_add_loop_test(t, lost_members_within_the_tolerance_are_a_notice, 0,
-                        sizeof(tolerances) / sizeof(tolerances[0]));
-    tcase_add_test(t, only_a_connected_fleet_member_with_its_list_tolerates_losses);
-    tcase_add_loop_test(t, the_restart_of_its_only_peer_is_no_outage_of_a_member, 0, 3);
-    tcase_add_loop_test(t, a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join,
-                        0, 2);
-    tcase_add_test(t, a_rejection_is_named_although_the_last_error_is_another);
-    tcase_add_loop_test(t, the_summary_names_a_zone_that_has_lost_most_members, 0,
-                        sizeof(zones) / sizeof(zones[0]));
-    tcase_add_test(t, the_summary_names_a_drained_member_which_is_no_problem);
-    tcase_add_test(t, a_member_with_another_set_of_keys_is_named);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

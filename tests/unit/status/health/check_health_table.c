@@ -19,7 +19,7 @@ static const struct {
 
 enum { ENTRIES = sizeof(entries) / sizeof(entries[0]) };
 
-START_TEST(a_condition_has_the_name_of_its_problem_and_is_no_outage)
+TEST(a_condition_has_the_name_of_its_problem_and_is_no_outage)
 {
     for (int i = 0; i < ENTRIES; i++) {
         enum hs_health_code code = entries[i].code;
@@ -30,9 +30,8 @@ START_TEST(a_condition_has_the_name_of_its_problem_and_is_no_outage)
         ck_assert_int_gt(hs_health_severity(code), HS_HEALTH_OUTAGE);
     }
 }
-END_TEST
 
-START_TEST(evidence_uses_only_the_keys_of_its_event)
+TEST(evidence_uses_only_the_keys_of_its_event, .loops = ENTRIES)
 {
     int condition = _i;
     while (entries[condition].keys == NULL)
@@ -43,24 +42,11 @@ START_TEST(evidence_uses_only_the_keys_of_its_event)
         ck_assert_msg(strstr(entries[condition].keys, key) != NULL, "no key%s", key);
     }
 }
-END_TEST
 
-START_TEST(each_problem_has_a_remedy_and_the_most_severe_come_first)
+TEST(each_problem_has_a_remedy_and_the_most_severe_come_first)
 {
     for (enum hs_health_code code = 0; code < HS_HEALTH_CODES; code++) {
         ck_assert_str_ne(hs_health_remedy(code), "");
         ck_assert(code == 0 || hs_health_severity(code - 1) <= hs_health_severity(code));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("health_table");
-    TCase *tc = tcase_create("table");
-    tcase_add_test(tc, a_condition_has_the_name_of_its_problem_and_is_no_outage);
-    tcase_add_loop_test(tc, evidence_uses_only_the_keys_of_its_event, 0, ENTRIES);
-    tcase_add_test(tc, each_problem_has_a_remedy_and_the_most_severe_come_first);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
 }

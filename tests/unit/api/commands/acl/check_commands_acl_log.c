@@ -45,7 +45,7 @@ static const char *kept(const char *line)
     return text;
 }
 
-START_TEST(logins_commands_and_channels_that_were_refused_are_kept)
+TEST(logins_commands_and_channels_that_were_refused_are_kept)
 {
     fake_run("AUTH u no");
     fake_run("auth u pw");
@@ -63,18 +63,16 @@ START_TEST(logins_commands_and_channels_that_were_refused_are_kept)
                      "1 channel toplevel a? u; 2 channel toplevel b u; 1 command toplevel echo u; "
                      "1 command toplevel config|set u; 1 auth toplevel AUTH u; ");
 }
-END_TEST
 
-START_TEST(one_that_is_refused_again_is_counted_and_is_the_newest)
+TEST(one_that_is_refused_again_is_counted_and_is_the_newest)
 {
     fake_run("auth u no");
     fake_run("auth w no");
     fake_run("auth u no");
     ck_assert_str_eq(kept("acl log"), "2 auth toplevel auth u; 1 auth toplevel auth w; ");
 }
-END_TEST
 
-START_TEST(a_transaction_is_told_apart)
+TEST(a_transaction_is_told_apart)
 {
     fake_run("auth u pw");
     fake_run("echo a");
@@ -88,7 +86,6 @@ START_TEST(a_transaction_is_told_apart)
     ck_assert_str_eq(kept("acl log"), "1 command multi ping u; 1 command multi echo u; "
                                       "1 command toplevel echo u; ");
 }
-END_TEST
 
 /* As if `user` had not logged in at that time. */
 static void deny(const char *user, int64_t at_ms)
@@ -99,7 +96,7 @@ static void deny(const char *user, int64_t at_ms)
     commands_acl_denied(&c, COMMANDS_DENIED_AUTH, &argv[1], at_ms);
 }
 
-START_TEST(after_a_minute_it_is_another_entry)
+TEST(after_a_minute_it_is_another_entry)
 {
     const int64_t now_ms = commands_now_ms();
     deny("a", now_ms - 200000);
@@ -118,9 +115,8 @@ START_TEST(after_a_minute_it_is_another_entry)
     ck_assert_ptr_nonnull(strstr(ids, "$11\r\nclient-info\r\n"));
     ck_assert_ptr_nonnull(strstr(ids, " addr=127.0.0.1:5000 "));
 }
-END_TEST
 
-START_TEST(the_oldest_give_way)
+TEST(the_oldest_give_way)
 {
     char name[300];
     fake.view.conf.acllog_max_len = 3;
@@ -144,9 +140,8 @@ START_TEST(the_oldest_give_way)
     deny("a", 0);
     ck_assert_ptr_null(strstr(fake_run("acl log"), "$1\r\na\r\n"));
 }
-END_TEST
 
-START_TEST(info_counts_them_whatever_is_kept)
+TEST(info_counts_them_whatever_is_kept)
 {
     fake.view.conf.acllog_max_len = 0;
     fake_run("auth u no");
@@ -160,23 +155,5 @@ START_TEST(info_counts_them_whatever_is_kept)
                                                          "acl_access_denied_key:0\r\n"
                                                          "acl_access_denied_channel:1\r\n"));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        logins_commands_and_channels_that_were_refused_are_kept,
-        one_that_is_refused_again_is_counted_and_is_the_newest,
-        a_transaction_is_told_apart,
-        after_a_minute_it_is_another_entry,
-        the_oldest_give_way,
-        info_counts_them_whatever_is_kept,
-    };
-    Suite *s = suite_create("admin_acl_log");
-    TCase *t = tcase_create("admin_acl_log");
-    tcase_add_checked_fixture(t, setup, fake_teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(t, tests[i]);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = fake_teardown);

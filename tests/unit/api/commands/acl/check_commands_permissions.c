@@ -70,16 +70,15 @@ static void list_allowed(const char *user, char *to, size_t n)
 }
 
 /* Whoever adds a command sees here what a user may do with it who only looks, and decides. */
-START_TEST(who_only_looks_may_run_these_commands_and_no_others)
+TEST(who_only_looks_may_run_these_commands_and_no_others)
 {
     char allowed[8192];
     set_user("viewer", VIEWER);
     list_allowed("viewer", allowed, sizeof(allowed));
     ck_assert_str_eq(allowed, viewer_commands);
 }
-END_TEST
 
-START_TEST(every_command_reads_or_changes)
+TEST(every_command_reads_or_changes)
 {
     const struct hs_arg name = {"hearsay", 7};
     for (size_t i = 0; i < commands_n(); i++) {
@@ -95,9 +94,8 @@ START_TEST(every_command_reads_or_changes)
                           strcmp(s->name, "ask") == 0 || strcmp(s->name, "reply") == 0,
                       "HEARSAY %s is neither in @read nor in @admin", s->name);
 }
-END_TEST
 
-START_TEST(asking_and_replying_follow_the_rules_for_publish)
+TEST(asking_and_replying_follow_the_rules_for_publish)
 {
     static const struct {
         const char *rules;
@@ -116,9 +114,8 @@ START_TEST(asking_and_replying_follow_the_rules_for_publish)
         ck_assert_msg(may("u", top, cmd, "") == users[i / 2].may, "%s", users[i / 2].rules);
     }
 }
-END_TEST
 
-START_TEST(a_guard_is_looked_at_by_readers_and_ordered_by_admins)
+TEST(a_guard_is_looked_at_by_readers_and_ordered_by_admins)
 {
     const struct hs_arg path = {"hearsay|guard", 13};
     const struct commands_cmd *top, *guard = commands_find_path(&path, &top);
@@ -137,7 +134,6 @@ START_TEST(a_guard_is_looked_at_by_readers_and_ordered_by_admins)
         ck_assert(!may("barred", top, guard, orders[i]));
     }
 }
-END_TEST
 
 #define NOPERM(what) "-NOPERM User u has no permissions to " what "\r\n"
 
@@ -166,7 +162,7 @@ static const struct {
     {"+@slow", "acl whoami", "$1\r\nu\r\n"},
 };
 
-START_TEST(the_last_rule_about_a_command_decides)
+TEST(the_last_rule_about_a_command_decides, .loops = ROWS(judged))
 {
     char rules[128];
     snprintf(rules, sizeof(rules), "on >pw %s", judged[_i].rules);
@@ -175,10 +171,9 @@ START_TEST(the_last_rule_about_a_command_decides)
     ck_line("auth u pw", "+OK");
     ck_reply(judged[_i].line, judged[_i].reply);
 }
-END_TEST
 
 /* Messages that follow one join it, past the way that other commands take. */
-START_TEST(messages_that_are_published_together_are_judged_each)
+TEST(messages_that_are_published_together_are_judged_each)
 {
     set_user("u", "on nopass +@all &a");
     ck_line("auth u x", "+OK");
@@ -186,13 +181,12 @@ START_TEST(messages_that_are_published_together_are_judged_each)
              ":0\r\n:1\r\n" NOPERM("access the 'b' channel") ":0\r\n");
     ck_assert_str_eq(fake.published, "a=1 a=2 |a=4 |");
 }
-END_TEST
 
 /* ---- who logs in ---- */
 
 #define WRONGPASS "-WRONGPASS invalid username-password pair or user is disabled."
 
-START_TEST(a_user_logs_in_with_its_passwords_while_it_is_on)
+TEST(a_user_logs_in_with_its_passwords_while_it_is_on)
 {
     set_user("u", "on >pw >other +@all");
     set_user("off", "off nopass +@all");
@@ -210,9 +204,8 @@ START_TEST(a_user_logs_in_with_its_passwords_while_it_is_on)
     ck_line("reset", "+RESET");
     ck_reply("acl whoami", "$7\r\ndefault\r\n");
 }
-END_TEST
 
-START_TEST(without_the_default_user_everybody_has_to_say_a_name)
+TEST(without_the_default_user_everybody_has_to_say_a_name)
 {
     static const struct hs_client_info far = {.peer = "10.0.0.9:5000", .local = "10.0.0.1:7000"};
     set_user("default", "off");
@@ -227,9 +220,8 @@ START_TEST(without_the_default_user_everybody_has_to_say_a_name)
     ck_assert_ptr_nonnull(session);
     fake.ops.close(session);
 }
-END_TEST
 
-START_TEST(the_default_users_rules_override_requirepass_on_a_guard_too)
+TEST(the_default_users_rules_override_requirepass_on_a_guard_too)
 {
     fake.view.conf.guard = HS_GUARD_YES;
     strcpy(fake.view.conf.requirepass, "secret");
@@ -241,7 +233,6 @@ START_TEST(the_default_users_rules_override_requirepass_on_a_guard_too)
     ck_assert_int_eq(strncmp(fake_run("hearsay guard ask x"), "-NOPERM ", 8), 0);
     ck_assert_int_eq(strncmp(fake_run("info server"), "$", 1), 0);
 }
-END_TEST
 
 /* ---- changes ---- */
 
@@ -255,7 +246,7 @@ static void adopt(void)
     fake.ops.reply(fake.session, fake.held, &fake.out);
 }
 
-START_TEST(a_change_counts_from_the_next_command_on)
+TEST(a_change_counts_from_the_next_command_on)
 {
     set_user("u", "on nopass +@all");
     ck_line("auth u x", "+OK");
@@ -274,9 +265,8 @@ START_TEST(a_change_counts_from_the_next_command_on)
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
     ck_assert_uint_eq(fake.out.n, 0);
 }
-END_TEST
 
-START_TEST(who_may_not_listen_any_more_is_disconnected)
+TEST(who_may_not_listen_any_more_is_disconnected)
 {
     static const struct hs_client_info info = {
         .peer = "127.0.0.1:6000", .loopback = true, .conn = {.ix = 7}};
@@ -296,7 +286,6 @@ START_TEST(who_may_not_listen_any_more_is_disconnected)
     ck_assert_uint_eq(fake.killed[0], 7);
     fake.ops.close(other);
 }
-END_TEST
 
 static const struct {
     const char *line, *reply;
@@ -323,14 +312,13 @@ static const struct {
     {"client kill user nobody", "-ERR No such user 'nobody'"},
 };
 
-START_TEST(what_cannot_be_is_refused)
+TEST(what_cannot_be_is_refused, .loops = ROWS(refused))
 {
     ck_line(refused[_i].line, refused[_i].reply);
     ck_assert_uint_eq(fake.requests_n, 0);
 }
-END_TEST
 
-START_TEST(users_are_shown)
+TEST(users_are_shown)
 {
     set_user("u", "on nopass ~k &c +@all -get (+get ~x)");
     ck_reply("acl users", "*2\r\n$7\r\ndefault\r\n$1\r\nu\r\n");
@@ -345,9 +333,8 @@ START_TEST(users_are_shown)
     ck_assert_int_eq(strncmp(fake_run("acl genpass 5"), "$2\r\n", 4), 0);
     ck_assert_int_eq(strncmp(fake_run("acl genpass"), "$64\r\n", 5), 0);
 }
-END_TEST
 
-START_TEST(a_rule_in_a_file_that_names_nothing_known_is_a_warning)
+TEST(a_rule_in_a_file_that_names_nothing_known_is_a_warning)
 {
     static struct hs_conf_result r = {.files = {"x.conf"}, .files_n = 1};
     set_user("a", "+save -bgsave +monitor -@json +ft.search +debug|object +commandlog|get +eval");
@@ -360,32 +347,10 @@ START_TEST(a_rule_in_a_file_that_names_nothing_known_is_a_warning)
     ck_assert_str_eq(r.warnings[0], "x.conf:7: user 'b': rule '-clustr|forget' has no effect: "
                                     "Unknown command or category name in ACL");
 }
-END_TEST
 
-#define LOOP(test, table) tcase_add_loop_test(t, test, 0, (int)(sizeof(table) / sizeof((table)[0])))
-
-int main(void)
+static void prepare(void)
 {
     hs_commands_add(hs_failover_commands);
-    const TTest *const tests[] = {
-        who_only_looks_may_run_these_commands_and_no_others,
-        every_command_reads_or_changes,
-        asking_and_replying_follow_the_rules_for_publish,
-        a_guard_is_looked_at_by_readers_and_ordered_by_admins,
-        messages_that_are_published_together_are_judged_each,
-        a_user_logs_in_with_its_passwords_while_it_is_on,
-        without_the_default_user_everybody_has_to_say_a_name,
-        the_default_users_rules_override_requirepass_on_a_guard_too,
-        a_change_counts_from_the_next_command_on,
-        who_may_not_listen_any_more_is_disconnected,
-        users_are_shown,
-        a_rule_in_a_file_that_names_nothing_known_is_a_warning,
-    };
-    Suite *s = fake_suite("admin_rights", tests, sizeof(tests) / sizeof(tests[0]));
-    TCase *t = tcase_create("tables");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    LOOP(the_last_rule_about_a_command_decides, judged);
-    LOOP(what_cannot_be_is_refused, refused);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = fake_setup, .teardown = fake_teardown);

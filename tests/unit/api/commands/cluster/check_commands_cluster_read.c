@@ -17,24 +17,22 @@ static const char nodes[] =
       " 127.0.0.1:7002@17002 master - 0 5002 7 connected\n" D " 127.0.0.1:7003@17003 slave " B
       " 0 5003 6 connected\n" E " 127.0.0.1:7004@17004 handshake - 0 0 9 disconnected\n";
 
-START_TEST(nodes_lists_every_node)
+TEST(nodes_lists_every_node)
 {
     char expected[1024];
     snprintf(expected, sizeof(expected), "$%zu\r\n%s\r\n", strlen(nodes), nodes);
     ck_reply("cluster nodes", expected);
 }
-END_TEST
 
-START_TEST(nodes_is_verbatim_text_in_resp3)
+TEST(nodes_is_verbatim_text_in_resp3)
 {
     char expected[1024];
     snprintf(expected, sizeof(expected), "=%zu\r\ntxt:%s\r\n", strlen(nodes) + 4, nodes);
     fake_run("hello 3");
     ck_reply("cluster nodes", expected);
 }
-END_TEST
 
-START_TEST(nodes_shows_flags_hostname_and_open_slots)
+TEST(nodes_shows_flags_hostname_and_open_slots)
 {
     fake.topo->nodes[0].hostname = "h.example";
     fake.topo->nodes[1].flags = HS_NODE_MASTER | HS_NODE_PFAIL;
@@ -50,15 +48,13 @@ START_TEST(nodes_shows_flags_hostname_and_open_slots)
     ck_assert_ptr_nonnull(strstr(reply, " master,fail,noaddr - "));
     ck_assert_ptr_nonnull(strstr(reply, " noflags - "));
 }
-END_TEST
 
-START_TEST(replicas_are_lines_of_nodes)
+TEST(replicas_are_lines_of_nodes)
 {
     ck_reply("cluster replicas " B,
              "*1\r\n$127\r\n" D " 127.0.0.1:7003@17003 slave " B " 0 5003 6 connected\r\n");
     ck_reply("cluster slaves " A, "*0\r\n");
 }
-END_TEST
 
 #define SLOTS_NODE(port, id, meta) "*4\r\n" IP ":" port "\r\n" BULK_ID(id) meta
 #define SLOTS(meta) \
@@ -67,15 +63,14 @@ END_TEST
                                                                                          B, meta) \
         SLOTS_NODE("7003", D, meta) "*3\r\n:300\r\n:300\r\n" SLOTS_NODE("7000", A, meta)
 
-START_TEST(slots_lists_ranges_with_master_and_replicas)
+TEST(slots_lists_ranges_with_master_and_replicas)
 {
     ck_reply("cluster slots", SLOTS("*0\r\n"));
     fake_run("hello 3");
     ck_reply("cluster slots", SLOTS("%0\r\n"));
 }
-END_TEST
 
-START_TEST(slots_hides_replicas_that_failed_or_have_no_data)
+TEST(slots_hides_replicas_that_failed_or_have_no_data)
 {
     fake.topo->nodes[3].repl_offset = 0;
     ck_assert_ptr_null(strstr(fake_run("cluster slots"), D));
@@ -84,10 +79,9 @@ START_TEST(slots_hides_replicas_that_failed_or_have_no_data)
     fake.topo->nodes[3].flags |= HS_NODE_FAIL;
     ck_assert_ptr_null(strstr(fake_run("cluster slots"), D));
 }
-END_TEST
 
 /* c becomes a second replica of b, and stands before d as long as ids do. */
-START_TEST(replicas_stand_in_the_order_of_ids_wherever_the_nodes_do)
+TEST(replicas_stand_in_the_order_of_ids_wherever_the_nodes_do)
 {
     fake.topo->nodes[2].flags = HS_NODE_SLAVE;
     fake.topo->nodes[2].master = 1;
@@ -104,9 +98,8 @@ START_TEST(replicas_stand_in_the_order_of_ids_wherever_the_nodes_do)
         fake.view.version++;
     }
 }
-END_TEST
 
-START_TEST(shards_and_their_nodes_stand_in_the_order_of_ids_wherever_the_nodes_do)
+TEST(shards_and_their_nodes_stand_in_the_order_of_ids_wherever_the_nodes_do)
 {
     char *before = strdup(fake_run("cluster shards"));
     struct hs_topo_node n = fake.topo->nodes[2];
@@ -116,10 +109,9 @@ START_TEST(shards_and_their_nodes_stand_in_the_order_of_ids_wherever_the_nodes_d
     ck_reply("cluster shards", before);
     free(before);
 }
-END_TEST
 
 /* What a client would make of it is a connection to port 0. */
-START_TEST(slots_names_no_node_without_an_address)
+TEST(slots_names_no_node_without_an_address)
 {
     struct hs_topo_node *b = &fake.topo->nodes[1], *d = &fake.topo->nodes[3];
     d->port = 0;
@@ -135,16 +127,14 @@ START_TEST(slots_names_no_node_without_an_address)
     fake.view.version++;
     ck_assert_ptr_null(strstr(fake_run("cluster slots"), ":0\r\n$"));
 }
-END_TEST
 
-START_TEST(slots_names_this_node_before_it_knows_its_address)
+TEST(slots_names_this_node_before_it_knows_its_address)
 {
     fake.topo->nodes[0].ip[0] = '\0';
     ck_assert_ptr_nonnull(strstr(fake_run("cluster slots"), "$0\r\n\r\n:7000\r\n" BULK_ID(A)));
 }
-END_TEST
 
-START_TEST(slots_follows_the_preferred_endpoint)
+TEST(slots_follows_the_preferred_endpoint)
 {
     fake.topo->nodes[1].hostname = "h.example";
     fake.view.conf.endpoint_type = HS_ENDPOINT_HOSTNAME;
@@ -159,7 +149,6 @@ START_TEST(slots_follows_the_preferred_endpoint)
         strstr(reply, "*4\r\n$-1\r\n:7001\r\n" BULK_ID(B) "*4\r\n$2\r\nip\r\n" IP
                                                           "$8\r\nhostname\r\n$9\r\nh.example\r\n"));
 }
-END_TEST
 
 #define PAIR(n, key, value) "$" n "\r\n" key "\r\n" value
 #define SHARD_NODE(port, id, role, offset) \
@@ -170,7 +159,7 @@ END_TEST
 #define MASTER "$6\r\nmaster\r\n"
 #define REPLICA "$7\r\nreplica\r\n"
 
-START_TEST(shards_groups_by_shard_id)
+TEST(shards_groups_by_shard_id)
 {
     ck_reply("cluster shards",
              "*3\r\n"
@@ -183,9 +172,8 @@ START_TEST(shards_groups_by_shard_id)
                                                               "$5\r\nnodes\r\n*1\r\n" SHARD_NODE(
                                                                   "7002", C, MASTER, "0"));
 }
-END_TEST
 
-START_TEST(masters_without_shard_ids_are_a_shard_each)
+TEST(masters_without_shard_ids_are_a_shard_each)
 {
     char *before = strdup(fake_run("cluster shards"));
     for (uint32_t i = 0; i < fake.topo->nodes_n; i++)
@@ -194,9 +182,8 @@ START_TEST(masters_without_shard_ids_are_a_shard_each)
     ck_reply("cluster shards", before);
     free(before);
 }
-END_TEST
 
-START_TEST(a_replica_that_could_not_learn_its_shard_is_still_shown_in_it)
+TEST(a_replica_that_could_not_learn_its_shard_is_still_shown_in_it)
 {
     char *before = strdup(fake_run("cluster shards"));
     memset(fake.topo->nodes[3].shard_id, 'z', HS_ID_LEN);
@@ -204,9 +191,8 @@ START_TEST(a_replica_that_could_not_learn_its_shard_is_still_shown_in_it)
     ck_reply("cluster shards", before);
     free(before);
 }
-END_TEST
 
-START_TEST(slots_are_shown_though_a_failed_master_stands_before_their_new_owner)
+TEST(slots_are_shown_though_a_failed_master_stands_before_their_new_owner)
 {
     fake.topo->nodes[2].flags = HS_NODE_MASTER; /* c took over from b, in b's shard */
     memcpy(fake.topo->nodes[2].shard_id, fake.topo->nodes[1].shard_id, HS_ID_LEN);
@@ -219,9 +205,8 @@ START_TEST(slots_are_shown_though_a_failed_master_stands_before_their_new_owner)
     ck_assert_ptr_nonnull(shard);
     ck_assert_ptr_nonnull(strstr(shard, BULK_ID(B)));
 }
-END_TEST
 
-START_TEST(shards_tells_health)
+TEST(shards_tells_health)
 {
     fake.topo->nodes[1].flags |= HS_NODE_FAIL;
     fake.topo->nodes[1].repl_offset = 9;
@@ -232,9 +217,8 @@ START_TEST(shards_tells_health)
     fake_run("hello 3");
     ck_assert_ptr_nonnull(strstr(fake_run("cluster shards"), "%2\r\n$5\r\nslots\r\n"));
 }
-END_TEST
 
-START_TEST(info_has_the_stock_lines_in_order)
+TEST(info_has_the_stock_lines_in_order)
 {
     static const char text[] =
         "cluster_state:ok\r\ncluster_slots_assigned:102\r\ncluster_slots_ok:102\r\n"
@@ -247,9 +231,8 @@ START_TEST(info_has_the_stock_lines_in_order)
     snprintf(expected, sizeof(expected), "$%zu\r\n%s\r\n", strlen(text), text);
     ck_reply("cluster info", expected);
 }
-END_TEST
 
-START_TEST(links_lists_both_directions)
+TEST(links_lists_both_directions)
 {
     const char *reply = fake_run("cluster links");
     ck_assert_msg(strncmp(reply, "*4\r\n*12\r\n$9\r\ndirection\r\n$2\r\nto\r\n", 32) == 0, "%s",
@@ -257,9 +240,8 @@ START_TEST(links_lists_both_directions)
     ck_assert_ptr_nonnull(
         strstr(reply, "$4\r\nfrom\r\n$4\r\nnode\r\n" BULK_ID(B) "$11\r\ncreate-time\r\n:2000\r\n"));
 }
-END_TEST
 
-START_TEST(links_tell_what_waits_to_be_sent)
+TEST(links_tell_what_waits_to_be_sent)
 {
     fake.topo->nodes[1].link_from.ix = 7;
     fake.topo->nodes[1].link_from.gen = 3;
@@ -270,16 +252,14 @@ START_TEST(links_tell_what_waits_to_be_sent)
                      "$16\r\nsend-buffer-used\r\n:4321\r\n"));
     ck_assert_ptr_nonnull(strstr(fake.out.p, "$1\r\nr\r\n$21\r\nsend-buffer-allocated\r\n:0\r\n"));
 }
-END_TEST
 
-START_TEST(own_ids)
+TEST(own_ids)
 {
     ck_reply("cluster myid", BULK_ID(A));
     ck_reply("cluster myshardid", BULK_ID(ID("0")));
 }
-END_TEST
 
-START_TEST(a_view_is_formatted_once_per_version)
+TEST(a_view_is_formatted_once_per_version)
 {
     fake_run("cluster nodes");
     fake.topo->nodes[1].port = 9999;
@@ -287,9 +267,8 @@ START_TEST(a_view_is_formatted_once_per_version)
     fake.view.version++;
     ck_assert_ptr_nonnull(strstr(fake_run("cluster nodes"), "9999"));
 }
-END_TEST
 
-START_TEST(help_names_every_subcommand)
+TEST(help_names_every_subcommand)
 {
     const char *reply = fake_run("cluster help");
     ck_assert_ptr_nonnull(
@@ -298,33 +277,5 @@ START_TEST(help_names_every_subcommand)
         strstr(reply, "\r\n+BUMPEPOCH\r\n+    raises the config epoch of this node\r\n"));
     ck_assert_ptr_nonnull(strstr(reply, "\r\n+FORGET <node>\r\n+    removes a node\r\n"));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        nodes_lists_every_node,
-        nodes_is_verbatim_text_in_resp3,
-        nodes_shows_flags_hostname_and_open_slots,
-        replicas_are_lines_of_nodes,
-        slots_lists_ranges_with_master_and_replicas,
-        slots_hides_replicas_that_failed_or_have_no_data,
-        replicas_stand_in_the_order_of_ids_wherever_the_nodes_do,
-        shards_and_their_nodes_stand_in_the_order_of_ids_wherever_the_nodes_do,
-        slots_names_no_node_without_an_address,
-        slots_names_this_node_before_it_knows_its_address,
-        slots_follows_the_preferred_endpoint,
-        shards_groups_by_shard_id,
-        masters_without_shard_ids_are_a_shard_each,
-        a_replica_that_could_not_learn_its_shard_is_still_shown_in_it,
-        slots_are_shown_though_a_failed_master_stands_before_their_new_owner,
-        shards_tells_health,
-        info_has_the_stock_lines_in_order,
-        links_lists_both_directions,
-        links_tell_what_waits_to_be_sent,
-        own_ids,
-        a_view_is_formatted_once_per_version,
-        help_names_every_subcommand,
-    };
-    return hs_test_main(fake_suite("admin_topology", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

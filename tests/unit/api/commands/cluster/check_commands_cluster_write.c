@@ -101,7 +101,7 @@ static const struct {
     {"DEBUG help", "debug help", 0, 0},
 };
 
-START_TEST(replies_are_worded_as_redis_7_2_words_them)
+TEST(replies_are_worded_as_redis_7_2_words_them, .loops = ROWS(cases))
 {
     char expected[512];
     golden(cases[_i].name, expected, sizeof(expected));
@@ -109,17 +109,15 @@ START_TEST(replies_are_worded_as_redis_7_2_words_them)
     fake.number = cases[_i].number;
     ck_line(cases[_i].line, expected);
 }
-END_TEST
 
-START_TEST(setslot_on_a_replica_is_refused)
+TEST(setslot_on_a_replica_is_refused)
 {
     fake.topo->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     ck_line("cluster setslot x y", "-ERR Please use SETSLOT only with masters.");
     ck_assert_uint_eq(fake.requests_n, 0);
 }
-END_TEST
 
-START_TEST(meet_defaults_the_bus_port)
+TEST(meet_defaults_the_bus_port)
 {
     ck_line("CLUSTER MEET ::1 7000", "+OK");
     ck_assert_int_eq(fake.cmd.type, HS_CMD_MEET);
@@ -131,9 +129,8 @@ START_TEST(meet_defaults_the_bus_port)
     ck_line("cluster meet 127.0.0.1 1 2 3",
             "-ERR unknown subcommand or wrong number of arguments for 'meet'. Try CLUSTER HELP.");
 }
-END_TEST
 
-START_TEST(ranges_before_a_bad_one_are_kept)
+TEST(ranges_before_a_bad_one_are_kept)
 {
     ck_line("cluster addslots 7 3 x 9", "+OK");
     ck_assert_uint_eq(fake.cmd.slots.ranges_n, 2);
@@ -145,18 +142,16 @@ START_TEST(ranges_before_a_bad_one_are_kept)
     ck_assert(!fake.cmd.slots.ranges_bad);
     ck_assert_uint_eq(fake.ranges[0].last, 16383);
 }
-END_TEST
 
-START_TEST(setslot_carries_slot_and_node)
+TEST(setslot_carries_slot_and_node)
 {
     ck_line("cluster setslot 5 NODE " BBBB, "+OK");
     ck_assert_int_eq(fake.cmd.type, HS_CMD_SETSLOT_NODE);
     ck_assert_uint_eq(fake.cmd.setslot.slot, 5);
     ck_assert_mem_eq(fake.cmd.setslot.id.hex, BBBB, HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(reset_brings_new_ids)
+TEST(reset_brings_new_ids)
 {
     ck_line("cluster reset hard", "+OK");
     ck_assert(fake.cmd.reset.hard);
@@ -164,18 +159,16 @@ START_TEST(reset_brings_new_ids)
         ck_assert_ptr_nonnull(memchr("0123456789abcdef", fake.cmd.reset.id.hex[i], 16));
     ck_assert_mem_ne(fake.cmd.reset.id.hex, fake.cmd.reset.shard_id, HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(failover_words)
+TEST(failover_words)
 {
     ck_line("cluster failover TAKEOVER", "+OK");
     ck_assert_int_eq(fake.cmd.failover, HS_FAILOVER_TAKEOVER);
     ck_line("cluster failover force", "+OK");
     ck_assert_int_eq(fake.cmd.failover, HS_FAILOVER_FORCE);
 }
-END_TEST
 
-START_TEST(replies_wait_their_turn_behind_the_owner)
+TEST(replies_wait_their_turn_behind_the_owner)
 {
     static const char bytes[] = "ping a\ncluster saveconfig\nping b\n";
     fake.hold = true;
@@ -187,9 +180,8 @@ START_TEST(replies_wait_their_turn_behind_the_owner)
     fake_feed(NULL, 0);
     ck_assert_str_eq(fake.out.p, "$1\r\na\r\n+OK\r\n$1\r\nb\r\n");
 }
-END_TEST
 
-START_TEST(exec_waits_for_the_owner_between_commands)
+TEST(exec_waits_for_the_owner_between_commands)
 {
     static const char bytes[] =
         "multi\ncluster addslots 1\nping a\ncluster reset hard\nexec\nping b\n";
@@ -213,9 +205,8 @@ START_TEST(exec_waits_for_the_owner_between_commands)
     fake.session = NULL;
     fake.ops.drop(fake.ops.ctx, fake.held);
 }
-END_TEST
 
-START_TEST(a_request_outlives_its_session)
+TEST(a_request_outlives_its_session)
 {
     fake.hold = true;
     fake_feed("cluster addslots 1\n", 19);
@@ -223,19 +214,17 @@ START_TEST(a_request_outlives_its_session)
     fake.session = NULL;
     fake.ops.drop(fake.ops.ctx, fake.held);
 }
-END_TEST
 
 /* Clients of Valkey know the word. */
-START_TEST(a_master_that_may_have_been_replaced_says_what_to_wait_for)
+TEST(a_master_that_may_have_been_replaced_says_what_to_wait_for)
 {
     fake.err = HS_CMD_ERR_CUT_OFF;
     ck_line("cluster setslot 1 node " BBBB,
             "-NOREPLICAS This master cannot move slots now, because a replica is taking over or "
             "may have replaced it. Retry at the shard's current master when cluster_state is ok");
 }
-END_TEST
 
-START_TEST(what_the_owner_did_not_do_since_it_stops_is_not_ok)
+TEST(what_the_owner_did_not_do_since_it_stops_is_not_ok)
 {
     static const char *const asked[] = {"cluster saveconfig", "cluster addslots 1",
                                         "config rewrite", "config set maxclients 5",
@@ -249,27 +238,5 @@ START_TEST(what_the_owner_did_not_do_since_it_stops_is_not_ok)
     }
     ck_reply("shutdown", "");
 }
-END_TEST
 
-int main(void)
-{
-    static const TTest *tests[11];
-    tests[0] = setslot_on_a_replica_is_refused;
-    tests[1] = meet_defaults_the_bus_port;
-    tests[2] = ranges_before_a_bad_one_are_kept;
-    tests[3] = setslot_carries_slot_and_node;
-    tests[4] = reset_brings_new_ids;
-    tests[5] = failover_words;
-    tests[6] = replies_wait_their_turn_behind_the_owner;
-    tests[7] = a_request_outlives_its_session;
-    tests[8] = exec_waits_for_the_owner_between_commands;
-    tests[9] = what_the_owner_did_not_do_since_it_stops_is_not_ok;
-    tests[10] = a_master_that_may_have_been_replaced_says_what_to_wait_for;
-    Suite *s = fake_suite("admin_write", tests, 11);
-    TCase *t = tcase_create("golden");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    tcase_add_loop_test(t, replies_are_worded_as_redis_7_2_words_them, 0,
-                        (int)(sizeof(cases) / sizeof(cases[0])));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

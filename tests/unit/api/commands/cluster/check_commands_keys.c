@@ -35,7 +35,7 @@ static void keys(void)
     find_key(unbound, 400, 16000, 0);
 }
 
-START_TEST(key_slots_are_the_published_ones)
+TEST(key_slots_are_the_published_ones)
 {
     ck_assert_uint_eq(commands_key_slot("123456789", 9), 0x31c3);
     ck_assert_uint_eq(commands_key_slot("", 0), 0);
@@ -46,16 +46,14 @@ START_TEST(key_slots_are_the_published_ones)
     ck_assert_uint_eq(commands_key_slot("{{x}y", 5), commands_key_slot("{x", 2));
     ck_reply("cluster keyslot foo", ":12182\r\n");
 }
-END_TEST
 
-START_TEST(own_slots_hold_no_data)
+TEST(own_slots_hold_no_data)
 {
     keys();
     ck_assert_str_eq(run("get %s", own), "-ERR hearsay keeps no data\r\n");
 }
-END_TEST
 
-START_TEST(others_slots_are_redirected)
+TEST(others_slots_are_redirected)
 {
     char expected[64];
     keys();
@@ -68,9 +66,8 @@ START_TEST(others_slots_are_redirected)
     fake.view.conf.endpoint_type = HS_ENDPOINT_UNKNOWN;
     ck_assert_ptr_nonnull(strstr(run("get %s", theirs), " :7001\r\n"));
 }
-END_TEST
 
-START_TEST(nobody_is_redirected_to_an_address_that_is_not_known)
+TEST(nobody_is_redirected_to_an_address_that_is_not_known)
 {
     keys();
     fake.topo->nodes[1].port = 0;
@@ -83,9 +80,8 @@ START_TEST(nobody_is_redirected_to_an_address_that_is_not_known)
     fake.topo->migrating_n = 1;
     ck_assert_int_eq(strncmp(run("get %s", own), "-CLUSTERDOWN", 12), 0);
 }
-END_TEST
 
-START_TEST(refusals_come_in_the_stock_order)
+TEST(refusals_come_in_the_stock_order)
 {
     keys();
     fake.topo->ok = false;
@@ -99,18 +95,16 @@ START_TEST(refusals_come_in_the_stock_order)
     ck_assert_str_eq(run("set %s v", theirs),
                      "-CLUSTERDOWN The cluster is down and only accepts read commands\r\n");
 }
-END_TEST
 
-START_TEST(a_migrating_slot_asks)
+TEST(a_migrating_slot_asks)
 {
     keys();
     fake.topo->migrating[0] = (struct hs_topo_open){.slot = 1, .node = 1};
     fake.topo->migrating_n = 1;
     ck_assert_str_eq(run("get %s", own), "-ASK 1 127.0.0.1:7001\r\n");
 }
-END_TEST
 
-START_TEST(asking_opens_an_importing_slot_for_one_command)
+TEST(asking_opens_an_importing_slot_for_one_command)
 {
     keys();
     uint16_t slot = commands_key_slot(theirs, strlen(theirs));
@@ -124,9 +118,8 @@ START_TEST(asking_opens_an_importing_slot_for_one_command)
     ck_assert_str_eq(run("mget {%s}1 {%s}2", theirs, theirs),
                      "-TRYAGAIN Multiple keys request during rehashing of slot\r\n");
 }
-END_TEST
 
-START_TEST(a_replica_serves_reads_only_after_readonly)
+TEST(a_replica_serves_reads_only_after_readonly)
 {
     keys();
     fake.topo->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
@@ -138,7 +131,6 @@ START_TEST(a_replica_serves_reads_only_after_readonly)
     fake_run("readwrite");
     ck_assert_int_eq(strncmp(run("get %s", theirs), "-MOVED", 6), 0);
 }
-END_TEST
 
 static const struct {
     const char *line, *reply;
@@ -181,21 +173,19 @@ static const struct {
     {"nosuch a", "-ERR Invalid command specified\r\n"},
 };
 
-START_TEST(keys_are_found_among_arguments)
+TEST(keys_are_found_among_arguments, .loops = ROWS(getkeys))
 {
     ck_assert_str_eq(run("command getkeys %s", getkeys[_i].line), getkeys[_i].reply);
 }
-END_TEST
 
-START_TEST(bad_key_counts_are_syntax_errors)
+TEST(bad_key_counts_are_syntax_errors)
 {
     ck_reply("eval s 3 a b", "-ERR syntax error\r\n");
     ck_reply("eval s 99999999999 a", "-ERR syntax error\r\n");
     ck_reply("xread streams a", "-ERR wrong number of arguments for 'xread' command\r\n");
 }
-END_TEST
 
-START_TEST(commands_without_data_have_fixed_answers)
+TEST(commands_without_data_have_fixed_answers)
 {
     ck_reply("migrate h 1 k 0 100", "+NOKEY\r\n");
     ck_reply("wait 1 0", ":0\r\n");
@@ -215,27 +205,5 @@ START_TEST(commands_without_data_have_fixed_answers)
     ck_reply("function flush", "+OK\r\n");
     ck_reply("function delete l", "+OK\r\n");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        key_slots_are_the_published_ones,
-        own_slots_hold_no_data,
-        others_slots_are_redirected,
-        nobody_is_redirected_to_an_address_that_is_not_known,
-        refusals_come_in_the_stock_order,
-        a_migrating_slot_asks,
-        asking_opens_an_importing_slot_for_one_command,
-        a_replica_serves_reads_only_after_readonly,
-        bad_key_counts_are_syntax_errors,
-        commands_without_data_have_fixed_answers,
-    };
-    Suite *s = fake_suite("admin_keys", tests, sizeof(tests) / sizeof(tests[0]));
-    TCase *t = tcase_create("getkeys");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    tcase_add_loop_test(t, keys_are_found_among_arguments, 0,
-                        (int)(sizeof(getkeys) / sizeof(getkeys[0])));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -11,7 +11,7 @@ static uint64_t counter(enum hs_commands_counter which)
 }
 
 /* Memory of a version is given back by its last reader, not changed under him. */
-START_TEST(a_reply_on_its_way_outlives_its_version)
+TEST(a_reply_on_its_way_outlives_its_version)
 {
     char before[1024];
     fake.slow = true;
@@ -27,9 +27,8 @@ START_TEST(a_reply_on_its_way_outlives_its_version)
     ck_assert_uint_eq(counter(HS_COMMANDS_PINNED_BYTES), 0);
     hs_shared_release(fake.shared[1]);
 }
-END_TEST
 
-START_TEST(a_version_that_nobody_is_sent_any_more_costs_no_memory)
+TEST(a_version_that_nobody_is_sent_any_more_costs_no_memory)
 {
     fake.slow = true;
     fake_run("cluster nodes");
@@ -41,7 +40,6 @@ START_TEST(a_version_that_nobody_is_sent_any_more_costs_no_memory)
     ck_assert_uint_eq(counter(HS_COMMANDS_PINNED_BYTES), 0);
     hs_shared_release(fake.shared[1]);
 }
-END_TEST
 
 /* Its replies are above a megabyte. */
 static struct hs_topo *wide_topo(void)
@@ -62,7 +60,7 @@ static struct hs_topo *wide_topo(void)
     return t;
 }
 
-START_TEST(readers_of_the_oldest_versions_are_cut_at_the_bound)
+TEST(readers_of_the_oldest_versions_are_cut_at_the_bound)
 {
     enum { BOUND = 64 << 20 };
     struct hs_topo *wide = wide_topo();
@@ -84,14 +82,5 @@ START_TEST(readers_of_the_oldest_versions_are_cut_at_the_bound)
     fake.view.topo = fake.topo;
     hs_topo_destroy(wide);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        a_reply_on_its_way_outlives_its_version,
-        a_version_that_nobody_is_sent_any_more_costs_no_memory,
-        readers_of_the_oldest_versions_are_cut_at_the_bound,
-    };
-    return hs_test_main(fake_suite("admin_rendered", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

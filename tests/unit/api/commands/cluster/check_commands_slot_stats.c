@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
-START_TEST(slot_stats_of_own_slots)
+TEST(slot_stats_of_own_slots)
 {
     ck_reply("cluster slot-stats slotsrange 0 299",
              "*1\r\n*2\r\n:1\r\n*2\r\n$9\r\nkey-count\r\n:0\r\n");
@@ -11,18 +11,16 @@ START_TEST(slot_stats_of_own_slots)
              "*1\r\n*2\r\n:1\r\n*2\r\n$9\r\nkey-count\r\n:0\r\n");
     ck_reply("cluster slot-stats slotsrange 2 299", "*0\r\n");
 }
-END_TEST
 
-START_TEST(slot_stats_of_a_replica_are_of_its_masters_slots)
+TEST(slot_stats_of_a_replica_are_of_its_masters_slots)
 {
     fake.topo->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     fake.topo->nodes[0].master = 1;
     fake.topo->owner[1] = fake.topo->owner[300] = HS_TOPO_NONE;
     ck_assert_int_eq(strncmp(fake_run("cluster slot-stats slotsrange 0 149"), "*50\r\n", 5), 0);
 }
-END_TEST
 
-START_TEST(slot_stats_refuse_what_stock_refuses)
+TEST(slot_stats_refuse_what_stock_refuses)
 {
     static const char *const cases[][2] = {
         {"slotsrange 5 4", "Start slot number 5 is greater than end slot number 4"},
@@ -48,14 +46,5 @@ START_TEST(slot_stats_refuse_what_stock_refuses)
         ck_line(line, expected);
     }
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        slot_stats_of_own_slots,
-        slot_stats_of_a_replica_are_of_its_masters_slots,
-        slot_stats_refuse_what_stock_refuses,
-    };
-    return hs_test_main(fake_suite("admin_slot_stats", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -17,7 +17,7 @@ static void tell(enum hs_events_kind kind, const char *text)
     deliver();
 }
 
-START_TEST(an_event_is_a_message_on_the_channel_of_its_name)
+TEST(an_event_is_a_message_on_the_channel_of_its_name)
 {
     fake_run("SUBSCRIBE __hearsay__:+fail");
     tell(HS_EVENTS_PFAIL, "node=a");
@@ -26,19 +26,17 @@ START_TEST(an_event_is_a_message_on_the_channel_of_its_name)
     ck_assert_str_eq(fake.out.p,
                      "*3\r\n$7\r\nmessage\r\n$17\r\n__hearsay__:+fail\r\n$6\r\nnode=a\r\n");
 }
-END_TEST
 
-START_TEST(patterns_match_event_channels)
+TEST(patterns_match_event_channels)
 {
     fake_run("PSUBSCRIBE __hearsay__:?fail");
     tell(HS_EVENTS_FAIL_OVER, "node=a");
     ck_assert_str_eq(fake.out.p, "*4\r\n$8\r\npmessage\r\n$17\r\n__hearsay__:?fail\r\n"
                                  "$17\r\n__hearsay__:-fail\r\n$6\r\nnode=a\r\n");
 }
-END_TEST
 
 /* Other servers send an application's messages only. */
-START_TEST(patterns_that_do_not_name_events_get_none)
+TEST(patterns_that_do_not_name_events_get_none)
 {
     fake_run("PSUBSCRIBE * _* ?_hearsay__:* [_]* __hearsay");
     tell(HS_EVENTS_FAIL, "node=a");
@@ -47,27 +45,24 @@ START_TEST(patterns_that_do_not_name_events_get_none)
     tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_uint_gt(fake.out.n, 0);
 }
-END_TEST
 
-START_TEST(what_happened_before_one_listened_is_not_told)
+TEST(what_happened_before_one_listened_is_not_told)
 {
     hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=a");
     fake_run("SUBSCRIBE __hearsay__:+fail");
     deliver();
     ck_assert_str_eq(fake.out.p, "");
 }
-END_TEST
 
-START_TEST(nobody_may_publish_where_events_are)
+TEST(nobody_may_publish_where_events_are)
 {
     ck_line("PUBLISH __hearsay__:+fail x",
             "-ERR channels that begin with __hearsay__: are for events of this node");
     ck_assert_uint_eq(fake.requests_n, 0);
     ck_reply("PUBLISH __hearsay__ x", ":0\r\n"); /* only the prefix is ours */
 }
-END_TEST
 
-START_TEST(a_peers_message_on_an_event_channel_is_dropped_and_counted)
+TEST(a_peers_message_on_an_event_channel_is_dropped_and_counted)
 {
     struct hs_publish p = {.channel = (const uint8_t *)"__hearsay__:+fail",
                            .message = (const uint8_t *)"x",
@@ -81,9 +76,8 @@ START_TEST(a_peers_message_on_an_event_channel_is_dropped_and_counted)
     p.channel_len = 11;
     ck_assert_uint_eq(fake_deliver(&p, false), 1);
 }
-END_TEST
 
-START_TEST(events_are_pushed_to_those_who_ask_and_match_once)
+TEST(events_are_pushed_to_those_who_ask_and_match_once)
 {
     fake_run("HELLO 3");
     ck_reply("HEARSAY EVENTS ON +f* *fail -link", "+OK\r\n");
@@ -102,9 +96,8 @@ START_TEST(events_are_pushed_to_those_who_ask_and_match_once)
     tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p, "");
 }
-END_TEST
 
-START_TEST(who_goes_back_to_RESP2_is_pushed_nothing_any_more)
+TEST(who_goes_back_to_RESP2_is_pushed_nothing_any_more)
 {
     fake_run("HELLO 3");
     fake_run("HEARSAY EVENTS ON");
@@ -114,9 +107,8 @@ START_TEST(who_goes_back_to_RESP2_is_pushed_nothing_any_more)
     ck_assert_str_eq(fake.out.p, "");
     ck_reply("PING", "+PONG\r\n"); /* and is no subscriber */
 }
-END_TEST
 
-START_TEST(pushes_need_RESP3_and_patterns_without_blanks)
+TEST(pushes_need_RESP3_and_patterns_without_blanks)
 {
     ck_line("HEARSAY EVENTS ON",
             "-ERR HEARSAY EVENTS ON needs RESP3: send HELLO 3 first, or PSUBSCRIBE __hearsay__:*");
@@ -128,9 +120,8 @@ START_TEST(pushes_need_RESP3_and_patterns_without_blanks)
                      "HEARSAY HELP.\r\n");
     ck_assert(!fake.has_subscribers);
 }
-END_TEST
 
-START_TEST(a_listener_that_is_late_is_told_what_it_missed)
+TEST(a_listener_that_is_late_is_told_what_it_missed)
 {
     fake_run("PSUBSCRIBE __hearsay__:+[lv]o*");
     for (int i = 0; i < HS_JOURNAL_MAX + 5; i++)
@@ -139,9 +130,8 @@ START_TEST(a_listener_that_is_late_is_told_what_it_missed)
     ck_assert_ptr_nonnull(strstr(fake.out.p, "__hearsay__:+lost\r\n$3\r\nn=5\r\n"));
     ck_assert_uint_eq(fake.admin->reactors[0].events_lost, 5);
 }
-END_TEST
 
-START_TEST(the_last_events_are_shown_to_who_comes_later)
+TEST(the_last_events_are_shown_to_who_comes_later)
 {
     struct hs_events_entry event;
     struct tm tm = {0};
@@ -161,9 +151,8 @@ START_TEST(the_last_events_are_shown_to_who_comes_later)
     ck_assert(hs_events_next(fake.watch, &seq, &event, &lost));
     ck_assert_int_eq(timegm(&tm) * 1000 + ms, event.at_ms);
 }
-END_TEST
 
-START_TEST(as_many_last_events_as_the_journal_has)
+TEST(as_many_last_events_as_the_journal_has)
 {
     for (int i = 0; i < HS_JOURNAL_MAX + 5; i++)
         hs_events_tell(fake.watch, HS_EVENTS_FAIL, i < 5 ? "node=old" : "node=a");
@@ -180,7 +169,6 @@ START_TEST(as_many_last_events_as_the_journal_has)
         ck_line(line, "-ERR the count for LAST must be between 1 and 4096");
     }
 }
-END_TEST
 
 /* ---- TOPOLOGY ---- */
 
@@ -191,7 +179,7 @@ static const char *since(const char *version)
     return fake_run(line);
 }
 
-START_TEST(changes_since_a_version_are_listed)
+TEST(changes_since_a_version_are_listed)
 {
     char version[24], expected[512];
     uint64_t newest = hs_events_newest(fake.watch);
@@ -206,9 +194,8 @@ START_TEST(changes_since_a_version_are_listed)
     snprintf(version, sizeof(version), "%llu", (unsigned long long)newest + 1);
     ck_assert_ptr_nonnull(strstr(since(version), "full\r\n:0\r\n$7\r\nchanges\r\n*0\r\n"));
 }
-END_TEST
 
-START_TEST(what_the_journal_has_not_is_full)
+TEST(what_the_journal_has_not_is_full)
 {
     static const char *const unknown[] = {"0", "-1", "9223372036854775807"};
     for (int i = 0; i < 3; i++)
@@ -218,20 +205,18 @@ START_TEST(what_the_journal_has_not_is_full)
                      "-ERR unknown subcommand or wrong number of arguments for 'TOPOLOGY'. Try "
                      "HEARSAY HELP.\r\n");
 }
-END_TEST
 
-START_TEST(the_hash_is_that_of_the_view)
+TEST(the_hash_is_that_of_the_view)
 {
     char expected[32];
     snprintf(expected, sizeof(expected), "$16\r\n%016llx\r\n",
              (unsigned long long)hs_topo_hash(fake.topo));
     ck_reply("HEARSAY TOPOLOGY HASH", expected);
 }
-END_TEST
 
 /* ---- LINKS and WHY ---- */
 
-START_TEST(counters_of_the_watch_are_in_INFO)
+TEST(counters_of_the_watch_are_in_INFO)
 {
     hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=a");
     const char *reply = fake_run("INFO hearsay");
@@ -239,27 +224,5 @@ START_TEST(counters_of_the_watch_are_in_INFO)
     ck_assert_ptr_nonnull(strstr(reply, "\r\nwatch_split_now:0\r\n"));
     ck_assert_ptr_nonnull(strstr(reply, "\r\nadmin_events_lost:0\r\n"));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        an_event_is_a_message_on_the_channel_of_its_name,
-        patterns_match_event_channels,
-        patterns_that_do_not_name_events_get_none,
-        what_happened_before_one_listened_is_not_told,
-        nobody_may_publish_where_events_are,
-        a_peers_message_on_an_event_channel_is_dropped_and_counted,
-        events_are_pushed_to_those_who_ask_and_match_once,
-        pushes_need_RESP3_and_patterns_without_blanks,
-        who_goes_back_to_RESP2_is_pushed_nothing_any_more,
-        a_listener_that_is_late_is_told_what_it_missed,
-        the_last_events_are_shown_to_who_comes_later,
-        as_many_last_events_as_the_journal_has,
-        changes_since_a_version_are_listed,
-        what_the_journal_has_not_is_full,
-        the_hash_is_that_of_the_view,
-        counters_of_the_watch_are_in_INFO,
-    };
-    return hs_test_main(fake_suite("admin_events", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

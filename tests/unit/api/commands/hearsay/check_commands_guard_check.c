@@ -49,32 +49,29 @@ static void end(void)
     hs_guard_io_destroy(guard_io);
 }
 
-START_TEST(servers_that_stand_well_are_one_good_line)
+TEST(servers_that_stand_well_are_one_good_line)
 {
     stand("123231");
     ck_assert(says("\r\nok   no host has a whole shard, or half of the masters\r\n"));
     ck_assert(!says(" zone has"));
 }
-END_TEST
 
-START_TEST(a_shard_on_one_host_is_named_with_it)
+TEST(a_shard_on_one_host_is_named_with_it)
 {
     stand("123131");
     ck_assert(says("\r\nok, but 10.0.0.1:6379 and all its replicas share host 10.0.0.1: "));
     ck_assert(says("\r\nok, but 10.0.0.3:6380 and") == false);
     ck_assert(!says("no host has"));
 }
-END_TEST
 
-START_TEST(a_host_with_most_masters_is_named)
+TEST(a_host_with_most_masters_is_named)
 {
     stand("121232");
     ck_assert(says("\r\nok, but 2 of 3 masters share host 10.0.0.1: "));
     ck_assert(!says("no host has"));
 }
-END_TEST
 
-START_TEST(zones_count_where_servers_name_them)
+TEST(zones_count_where_servers_name_them)
 {
     stand("123456");
     for (uint32_t i = 1; i < 7; i++)
@@ -83,9 +80,8 @@ START_TEST(zones_count_where_servers_name_them)
     ck_assert(says("\r\nok, but 10.0.0.2:6380 and all its replicas share zone south: "));
     ck_assert(says("\r\nok, but 2 of 3 masters share zone north: "));
 }
-END_TEST
 
-START_TEST(of_a_cluster_on_one_host_nothing_is_said)
+TEST(of_a_cluster_on_one_host_nothing_is_said)
 {
     stand("111111");
     ck_assert(says("\r\nok   guards are not paused\r\n"));
@@ -93,7 +89,6 @@ START_TEST(of_a_cluster_on_one_host_nothing_is_said)
     ck_assert(says("lose writes that no replica of the shard has confirmed"));
     ck_assert(!says("host"));
 }
-END_TEST
 
 /* ---- other guards ---- */
 
@@ -140,7 +135,7 @@ static void meet(void)
     hear('3', HS_GUARD_EV_ANSWER, false);
 }
 
-START_TEST(a_guard_that_could_not_agree_is_named)
+TEST(a_guard_that_could_not_agree_is_named)
 {
     meet();
     ck_assert(says("\r\nok   the other guards answer and reach the servers\r\n"));
@@ -151,7 +146,6 @@ START_TEST(a_guard_that_could_not_agree_is_named)
     ck_assert(says("\r\nBAD  guard 10.0.0.3:7379 does not answer. "));
     ck_assert(!says("the other guards answer"));
 }
-END_TEST
 
 static void hear_grace(char digit, uint32_t ms)
 {
@@ -164,7 +158,7 @@ static void hear_grace(char digit, uint32_t ms)
                                  .answer = &a});
 }
 
-START_TEST(the_grace_in_force_is_that_of_a_quorum)
+TEST(the_grace_in_force_is_that_of_a_quorum)
 {
     meet();
     hear_grace('2', 9000);
@@ -174,9 +168,8 @@ START_TEST(the_grace_in_force_is_that_of_a_quorum)
     hear('3', HS_GUARD_EV_LOST, false);
     ck_assert(says("\r\nok   guard-restart-grace is 9000: "));
 }
-END_TEST
 
-START_TEST(a_guard_that_reaches_no_master_lists_itself_as_hindered)
+TEST(a_guard_that_reaches_no_master_lists_itself_as_hindered)
 {
     const struct hs_guard_info info = {.up_s = 60};
     stand("123456");
@@ -186,10 +179,9 @@ START_TEST(a_guard_that_reaches_no_master_lists_itself_as_hindered)
         step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = find(*id), .info = &info});
     ck_assert_ptr_null(strstr(fake_run("hearsay status"), "hindered"));
 }
-END_TEST
 
 /* Most still answer, so all else is well: only this tells whose clients wait. */
-START_TEST(a_master_that_stands_still_is_named)
+TEST(a_master_that_stands_still_is_named)
 {
     static const char silent[] = "\r\nBAD  master 10.0.0.3:6381 does not answer this guard: ";
     const struct hs_guard_info info = {.up_s = 60};
@@ -205,9 +197,8 @@ START_TEST(a_master_that_stands_still_is_named)
     ck_assert(says("\r\nok   most masters answer\r\n"));
     ck_assert(says(silent));
 }
-END_TEST
 
-START_TEST(a_master_that_could_not_be_replaced_is_named_with_the_reason)
+TEST(a_master_that_could_not_be_replaced_is_named_with_the_reason)
 {
     const struct hs_guard_info info = {
         .is_replica = true, .link_up = true, .offset = 100, .down_s = -1, .up_s = 60};
@@ -226,10 +217,9 @@ START_TEST(a_master_that_could_not_be_replaced_is_named_with_the_reason)
     step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
     ck_assert(says("\r\nok   every shard has a replica that can be promoted\r\n"));
 }
-END_TEST
 
 /* All servers answer the guard, so only the error counter shows it. */
-START_TEST(a_master_that_refuses_clients_is_named_while_it_does)
+TEST(a_master_that_refuses_clients_is_named_while_it_does)
 {
     static const struct {
         int64_t downs, after_ms;
@@ -252,9 +242,8 @@ START_TEST(a_master_that_refuses_clients_is_named_while_it_does)
     }
     ck_assert(!says("10.0.0.1:6379 refuses"));
 }
-END_TEST
 
-START_TEST(a_full_disk_is_told)
+TEST(a_full_disk_is_told)
 {
     stand("123456");
     ck_assert(!says("cannot save"));
@@ -262,10 +251,9 @@ START_TEST(a_full_disk_is_told)
     ck_assert(says("\r\nok, but this guard cannot save its state, "));
     ck_assert(says(": write: No space left on device\r\n"));
 }
-END_TEST
 
 /* One alone that has not heard of it cannot act: the two that have do not agree. */
-START_TEST(a_pause_that_the_others_do_not_hear_is_no_plain_ok)
+TEST(a_pause_that_the_others_do_not_hear_is_no_plain_ok)
 {
     meet();
     ck_reply("hearsay guard pause 60", "+OK\r\n");
@@ -277,32 +265,11 @@ START_TEST(a_pause_that_the_others_do_not_hear_is_no_plain_ok)
         ck_assert(strstr(fake_run(i == 0 ? "hearsay guard pause 60" : "hearsay guard resume"),
                          "+OK, but 2 of 3 guards do not answer this guard ") != NULL);
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
     hs_commands_add(hs_failover_commands);
     hs_status_add_source(hs_failover_gather);
-    const TTest *const tests[] = {
-        servers_that_stand_well_are_one_good_line,
-        a_shard_on_one_host_is_named_with_it,
-        a_host_with_most_masters_is_named,
-        zones_count_where_servers_name_them,
-        of_a_cluster_on_one_host_nothing_is_said,
-        a_guard_that_could_not_agree_is_named,
-        the_grace_in_force_is_that_of_a_quorum,
-        a_guard_that_reaches_no_master_lists_itself_as_hindered,
-        a_master_that_stands_still_is_named,
-        a_master_that_could_not_be_replaced_is_named_with_the_reason,
-        a_master_that_refuses_clients_is_named_while_it_does,
-        a_full_disk_is_told,
-        a_pause_that_the_others_do_not_hear_is_no_plain_ok,
-    };
-    Suite *s = suite_create("admin guard check");
-    TCase *t = tcase_create("hosts");
-    tcase_add_checked_fixture(t, begin, end);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(t, tests[i]);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = begin, .teardown = end);

@@ -9,7 +9,7 @@
     "-ERR This node only watches the cluster and keeps no data (cluster-watch-only yes): give " \
     "its slots to a master that has data"
 
-START_TEST(a_watcher_takes_no_slots_and_no_master)
+TEST(a_watcher_takes_no_slots_and_no_master)
 {
     static const char *const refused[] = {
         "cluster addslots 5",
@@ -31,17 +31,15 @@ START_TEST(a_watcher_takes_no_slots_and_no_master)
     for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++)
         ck_line(taken[i], "+OK");
 }
-END_TEST
 
-START_TEST(a_guard_is_a_watcher)
+TEST(a_guard_is_a_watcher)
 {
     fake.view.conf.guard = HS_GUARD_OBSERVE;
     ck_assert_ptr_nonnull(strstr(fake_run("cluster addslots 5"), "(it is a guard)"));
 }
-END_TEST
 
 /* What redis-cli --cluster reads before it looks for masters. */
-START_TEST(a_watcher_calls_itself_nobodys_replica_unless_it_has_slots)
+TEST(a_watcher_calls_itself_nobodys_replica_unless_it_has_slots)
 {
     fake.view.conf.watch_only = true;
     ck_assert_ptr_nonnull(strstr(fake_run("cluster nodes"), " myself,master - "));
@@ -55,9 +53,8 @@ START_TEST(a_watcher_calls_itself_nobodys_replica_unless_it_has_slots)
     fake.view.version++;
     ck_assert_ptr_nonnull(strstr(fake_run("cluster nodes"), " myself,master - "));
 }
-END_TEST
 
-START_TEST(a_watcher_sends_a_script_without_keys_to_a_master)
+TEST(a_watcher_sends_a_script_without_keys_to_a_master)
 {
     ck_line("eval return 0", "-ERR hearsay keeps no data");
     fake.view.conf.watch_only = true;
@@ -65,9 +62,8 @@ START_TEST(a_watcher_sends_a_script_without_keys_to_a_master)
     ck_assert_int_eq(strncmp(reply, "-MOVED ", 7), 0);
     ck_assert_ptr_null(strstr(reply, ":7000"));
 }
-END_TEST
 
-START_TEST(who_wants_a_file_only_gets_one_without_keys)
+TEST(who_wants_a_file_only_gets_one_without_keys)
 {
     static const char rdb[] = "$18\r\nREDIS0006\xff\0\0\0\0\0\0\0"; /* and one more zero */
     fake_run("sync");                                               /* redis-cli --cluster backup */
@@ -85,16 +81,5 @@ START_TEST(who_wants_a_file_only_gets_one_without_keys)
     ck_reply("replconf rdb-only 0", "+OK\r\n");
     ck_assert_int_eq(fake_run("sync")[0], '-');
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        a_watcher_takes_no_slots_and_no_master,
-        a_guard_is_a_watcher,
-        a_watcher_calls_itself_nobodys_replica_unless_it_has_slots,
-        a_watcher_sends_a_script_without_keys_to_a_master,
-        who_wants_a_file_only_gets_one_without_keys,
-    };
-    return hs_test_main(fake_suite("admin_watcher", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

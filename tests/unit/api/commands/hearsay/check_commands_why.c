@@ -5,7 +5,7 @@
 #define B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 #define C "cccccccccccccccccccccccccccccccccccccccc"
 
-START_TEST(links_are_those_to_members_and_never_is_null)
+TEST(links_are_those_to_members_and_never_is_null)
 {
     fake.topo->taken_ms = 10000;
     fake.view.conf.node_timeout_ms = 2000;
@@ -25,7 +25,6 @@ START_TEST(links_are_those_to_members_and_never_is_null)
                            "$7\r\none-way\r\n$2\r\nno\r\n$10\r\nlast-error\r\n_\r\n";
     ck_assert_msg(strncmp(reply, expected, strlen(expected)) == 0, "%s", reply);
 }
-END_TEST
 
 /* The owner's part: this many accuse it, and here are those there is room for. */
 static const char *why(const char *id, int64_t accusers)
@@ -48,7 +47,7 @@ static bool says(const char *reply, const char *part)
     return strstr(reply, part) != NULL;
 }
 
-START_TEST(why_names_accusers_and_what_is_missing)
+TEST(why_names_accusers_and_what_is_missing)
 {
     fake.topo->taken_ms = 10000;
     fake.topo->size = 5;
@@ -64,9 +63,8 @@ START_TEST(why_names_accusers_and_what_is_missing)
                    "$8\r\naccusers\r\n*1\r\n*8\r\n$4\r\nnode\r\n$40\r\n" C "\r\n$4\r\nname\r\n"
                    "$0\r\n\r\n$8\r\nsince-ms\r\n:6000\r\n$7\r\nlast-ms\r\n:500\r\n"));
 }
-END_TEST
 
-START_TEST(why_tells_what_keeps_a_verdict)
+TEST(why_tells_what_keeps_a_verdict)
 {
     struct hs_topo_node *n = &fake.topo->nodes[1];
     fake.topo->taken_ms = 100000;
@@ -90,9 +88,8 @@ START_TEST(why_tells_what_keeps_a_verdict)
     n->steady_ms = 110000;
     ck_assert(says(why(B, 0), "has failed again while held down"));
 }
-END_TEST
 
-START_TEST(why_of_the_unknown_the_sound_and_oneself)
+TEST(why_of_the_unknown_the_sound_and_oneself)
 {
     ck_line("HEARSAY WHY 1234", "-ERR Unknown node 1234");
     ck_assert_uint_eq(fake.requests_n, 0);
@@ -107,9 +104,8 @@ START_TEST(why_of_the_unknown_the_sound_and_oneself)
                    "not suspected yet: the node has not answered for 8000 ms, and is suspected "
                    "after 15000"));
 }
-END_TEST
 
-START_TEST(why_names_a_drain_and_a_departure)
+TEST(why_names_a_drain_and_a_departure)
 {
     ck_assert(!says(why(B, 0), "drained"));
     fake.topo->nodes[1].is_drained = true;
@@ -120,9 +116,8 @@ START_TEST(why_names_a_drain_and_a_departure)
     ck_assert(says(reply, "has left on purpose"));
     ck_assert(!says(reply, "FAIL stays") && !says(reply, "drained"));
 }
-END_TEST
 
-START_TEST(why_says_how_long_there_was_no_master)
+TEST(why_says_how_long_there_was_no_master)
 {
     static const char none[] = "$11\r\nswitched-ms\r\n$-1\r\n$12\r\nno-master-ms\r\n$-1\r\n";
     ck_assert(says(why(B, 0), none));
@@ -131,9 +126,8 @@ START_TEST(why_says_how_long_there_was_no_master)
     ck_assert(says(why(C, 0), "$12\r\nno-master-ms\r\n:63\r\n"));
     ck_assert(says(why("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0), none));
 }
-END_TEST
 
-START_TEST(why_takes_an_address_too)
+TEST(why_takes_an_address_too)
 {
     static const char *const unknown[] = {"127.0.0.1:700", "127.0.0.1", "127.0.0.1:7001@1", ""};
     ck_assert(says(why("127.0.0.1:7001", 0), "$4\r\nnode\r\n$40\r\n" B));
@@ -146,18 +140,5 @@ START_TEST(why_takes_an_address_too)
     fake.topo->nodes[1].flags |= HS_NODE_NOADDR; /* another is there by now */
     ck_line("HEARSAY WHY 127.0.0.1:7001", "-ERR Unknown node 127.0.0.1:7001");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        links_are_those_to_members_and_never_is_null,
-        why_names_accusers_and_what_is_missing,
-        why_tells_what_keeps_a_verdict,
-        why_of_the_unknown_the_sound_and_oneself,
-        why_names_a_drain_and_a_departure,
-        why_takes_an_address_too,
-        why_says_how_long_there_was_no_master,
-    };
-    return hs_test_main(fake_suite("admin_why", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

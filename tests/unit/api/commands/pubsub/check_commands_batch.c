@@ -23,7 +23,7 @@ static void ck_pipeline(const char *text, const char *published, const char *rep
 
 #define EVENTS "ERR channels that begin with __hearsay__: are for events of this node"
 
-START_TEST(what_follows_goes_along_if_it_is_more_of_the_same)
+TEST(what_follows_goes_along_if_it_is_more_of_the_same, .loops = CASES_N)
 {
     static const struct {
         const char *text, *published, *replies;
@@ -62,9 +62,8 @@ START_TEST(what_follows_goes_along_if_it_is_more_of_the_same)
     fake.number = 7;
     ck_pipeline(cases[_i].text, cases[_i].published, cases[_i].replies);
 }
-END_TEST
 
-START_TEST(shard_messages_go_along_within_their_slot)
+TEST(shard_messages_go_along_within_their_slot)
 {
     fake.number = 7;
     for (uint32_t i = 0; i < HS_SLOTS; i++)
@@ -75,10 +74,9 @@ START_TEST(shard_messages_go_along_within_their_slot)
     feed("SPUBLISH a x\n");
     ck_assert(fake.cmd.publish.sharded);
 }
-END_TEST
 
 /* ASKING is for one command. */
-START_TEST(a_shard_message_after_asking_goes_alone)
+TEST(a_shard_message_after_asking_goes_alone)
 {
     char moved[64];
     uint16_t slot = commands_key_slot("a", 1);
@@ -89,9 +87,8 @@ START_TEST(a_shard_message_after_asking_goes_alone)
     snprintf(moved, sizeof(moved), "+OK\r\n:7\r\n-MOVED %u 127.0.0.1:7001\r\n", slot);
     ck_pipeline("ASKING\nSPUBLISH a 1\nSPUBLISH a 2\n", "a=1 |", moved);
 }
-END_TEST
 
-START_TEST(a_batch_has_256_commands_at_most)
+TEST(a_batch_has_256_commands_at_most)
 {
     char text[512 * 16] = "", replies[512 * 8] = "";
     fake.number = 1;
@@ -104,7 +101,6 @@ START_TEST(a_batch_has_256_commands_at_most)
     ck_assert_uint_eq(fake.requests_n, 2);
     ck_assert_ptr_eq(strchr(fake.published, '|'), fake.published + BATCH_N * 4);
 }
-END_TEST
 
 static size_t put_publish(char *to, size_t message_n)
 {
@@ -114,7 +110,7 @@ static size_t put_publish(char *to, size_t message_n)
     return (size_t)n + message_n + 2;
 }
 
-START_TEST(a_batch_has_256_kib_at_most_but_for_a_first_that_is_larger)
+TEST(a_batch_has_256_kib_at_most_but_for_a_first_that_is_larger, .loops = BYTES_CASES_N)
 {
     static const char one_two[] = ":0\r\n:0\r\n:1\r\n", two_one[] = ":0\r\n:1\r\n:0\r\n",
                       three[] = ":0\r\n:1\r\n:2\r\n";
@@ -138,34 +134,30 @@ START_TEST(a_batch_has_256_kib_at_most_but_for_a_first_that_is_larger)
     ck_assert_str_eq(fake.out.p, cases[_i].replies);
     free(text);
 }
-END_TEST
 
-START_TEST(one_that_is_not_whole_waits_for_its_rest)
+TEST(one_that_is_not_whole_waits_for_its_rest)
 {
     fake.number = 7;
     ck_pipeline("PUBLISH a 1\nPUBLISH b 2\n*3\r\n$7\r\nPUBL", "a=1 b=2 |", ":7\r\n:8\r\n");
     ck_pipeline("ISH\r\n$1\r\nc\r\n$1\r\n3\r\nPUBLISH d 4\n", "c=3 d=4 |", ":7\r\n:8\r\n");
 }
-END_TEST
 
-START_TEST(bytes_that_are_no_command_are_told_after_the_answers)
+TEST(bytes_that_are_no_command_are_told_after_the_answers)
 {
     fake.number = 7;
     ck_pipeline("PUBLISH a 1\nPUBLISH b 2\n*x\r\nPUBLISH c 3\n", "a=1 b=2 |",
                 ":7\r\n:8\r\n-ERR Protocol error: invalid multibulk length\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-START_TEST(each_is_counted_as_a_command)
+TEST(each_is_counted_as_a_command)
 {
     feed("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3\n");
     ck_assert_ptr_nonnull(strstr(fake_run("INFO commandstats"), "cmdstat_publish:calls=3,"));
     ck_assert_ptr_nonnull(strstr(fake_run("INFO stats"), "total_commands_processed:5\r\n"));
 }
-END_TEST
 
-START_TEST(a_client_may_go_while_the_owner_has_its_batch)
+TEST(a_client_may_go_while_the_owner_has_its_batch)
 {
     fake.hold = true;
     feed("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3\nPING\n");
@@ -174,9 +166,8 @@ START_TEST(a_client_may_go_while_the_owner_has_its_batch)
     fake.session = NULL;
     fake.ops.drop(fake.ops.ctx, fake.held);
 }
-END_TEST
 
-START_TEST(one_that_is_killed_meanwhile_is_answered_and_carries_out_no_more)
+TEST(one_that_is_killed_meanwhile_is_answered_and_carries_out_no_more)
 {
     static const char kill[] = "CLIENT KILL TYPE normal\n";
     struct hs_client_info info = {.loopback = true, .conn = {2, 1}};
@@ -195,34 +186,13 @@ START_TEST(one_that_is_killed_meanwhile_is_answered_and_carries_out_no_more)
     ck_assert_str_eq(fake.published, "a=1 b=2 |");
     fake.ops.close(other);
 }
-END_TEST
 
-START_TEST(a_stop_closes_the_connection_after_the_published_messages)
+TEST(a_stop_closes_the_connection_after_the_published_messages)
 {
     fake.err = HS_CMD_ERR_STOPPING;
     fake.number = 2;
     ck_pipeline("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3\n", "a=1 b=2 c=3 |", ":2\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("admin batch");
-    TCase *t = tcase_create("batch");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    tcase_add_loop_test(t, what_follows_goes_along_if_it_is_more_of_the_same, 0, CASES_N);
-    tcase_add_test(t, shard_messages_go_along_within_their_slot);
-    tcase_add_test(t, a_shard_message_after_asking_goes_alone);
-    tcase_add_test(t, a_batch_has_256_commands_at_most);
-    tcase_add_loop_test(t, a_batch_has_256_kib_at_most_but_for_a_first_that_is_larger, 0,
-                        BYTES_CASES_N);
-    tcase_add_test(t, one_that_is_not_whole_waits_for_its_rest);
-    tcase_add_test(t, bytes_that_are_no_command_are_told_after_the_answers);
-    tcase_add_test(t, each_is_counted_as_a_command);
-    tcase_add_test(t, a_client_may_go_while_the_owner_has_its_batch);
-    tcase_add_test(t, one_that_is_killed_meanwhile_is_answered_and_carries_out_no_more);
-    tcase_add_test(t, a_stop_closes_the_connection_after_the_published_messages);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -34,7 +34,7 @@ static void end_series(uint32_t receivers_n)
     fake.log.reached += 2;
 }
 
-START_TEST(a_series_is_one_reference)
+TEST(a_series_is_one_reference)
 {
     fake_run("PSUBSCRIBE *");
     begin_series();
@@ -42,9 +42,8 @@ START_TEST(a_series_is_one_reference)
     ck_assert_str_eq(fake.out.p, PMESSAGE("1") PMESSAGE("2"));
     ck_assert_uint_eq(fake.pushes_n, 1);
 }
-END_TEST
 
-START_TEST(a_client_with_two_matches_gets_both_pushes_before_the_next_message)
+TEST(a_client_with_two_matches_gets_both_pushes_before_the_next_message)
 {
     fake_run("PSUBSCRIBE *");
     fake_run("SUBSCRIBE c");
@@ -52,12 +51,11 @@ START_TEST(a_client_with_two_matches_gets_both_pushes_before_the_next_message)
     end_series(2);
     ck_assert_str_eq(fake.out.p, MESSAGE("1") PMESSAGE("1") MESSAGE("2") PMESSAGE("2"));
 }
-END_TEST
 
 #define UNSUBSCRIBED "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:1\r\n"
 #define PSUBSCRIBED "*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n:2\r\n"
 
-START_TEST(a_pipeline_of_changes_waits_once_for_the_log)
+TEST(a_pipeline_of_changes_waits_once_for_the_log)
 {
     void *other = fake.session;
 
@@ -77,9 +75,8 @@ START_TEST(a_pipeline_of_changes_waits_once_for_the_log)
     ck_reply("PUNSUBSCRIBE", "");
     ck_assert_int_eq(fake.ops.settle(fake.ops.ctx, 0), HS_SETTLE_LATER);
 }
-END_TEST
 
-START_TEST(later_passes_visit_only_the_clients_that_can_match_twice)
+TEST(later_passes_visit_only_the_clients_that_can_match_twice)
 {
     void *others[10];
     uint32_t steps_n = 1;
@@ -99,7 +96,6 @@ START_TEST(later_passes_visit_only_the_clients_that_can_match_twice)
     for (int i = 0; i < 10; i++)
         fake.ops.close(others[i]);
 }
-END_TEST
 
 /* Subscribes to further channels until an error, and returns their number. */
 static uint32_t fill(uint32_t max)
@@ -113,7 +109,7 @@ static uint32_t fill(uint32_t max)
     return n;
 }
 
-START_TEST(subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_allowance)
+TEST(subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_allowance)
 {
     void *first = fake.session;
 
@@ -130,9 +126,8 @@ START_TEST(subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_all
     fake.ops.close(first);
     fake.ops.close(second);
 }
-END_TEST
 
-START_TEST(the_subscriptions_of_a_closed_client_end_in_slices)
+TEST(the_subscriptions_of_a_closed_client_end_in_slices)
 {
     uint32_t turns_n = 0;
 
@@ -147,17 +142,5 @@ START_TEST(the_subscriptions_of_a_closed_client_end_in_slices)
     ck_assert_uint_eq(turns_n, 5);
     ck_assert_uint_eq(fake.admin->subscriptions_bytes, 0);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        a_series_is_one_reference,
-        a_client_with_two_matches_gets_both_pushes_before_the_next_message,
-        a_pipeline_of_changes_waits_once_for_the_log,
-        later_passes_visit_only_the_clients_that_can_match_twice,
-        subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_allowance,
-        the_subscriptions_of_a_closed_client_end_in_slices,
-    };
-    return hs_test_main(fake_suite("fan-out", tests, sizeof(tests) / sizeof(const TTest *)));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

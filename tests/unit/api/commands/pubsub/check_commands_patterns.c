@@ -82,7 +82,7 @@ static uint32_t compare_with_scan(uint64_t seed)
     return matches_n;
 }
 
-START_TEST(the_index_agrees_with_the_plain_scan_while_patterns_come_and_go)
+TEST(the_index_agrees_with_the_plain_scan_while_patterns_come_and_go)
 {
     uint32_t matches_n = 0;
 
@@ -105,7 +105,6 @@ START_TEST(the_index_agrees_with_the_plain_scan_while_patterns_come_and_go)
     }
     ck_assert_uint_gt(matches_n, 50000);
 }
-END_TEST
 
 /* Returns the number of receivers, and adds the steps to *taken_n. */
 static uint32_t deliver(const char *channel, const char *readable, int32_t *taken_n)
@@ -123,7 +122,7 @@ static uint32_t deliver(const char *channel, const char *readable, int32_t *take
     return d.receivers_n;
 }
 
-START_TEST(a_message_costs_a_few_steps_among_many_patterns)
+TEST(a_message_costs_a_few_steps_among_many_patterns)
 {
     static const char *const shapes[][2] = {
         {"doc:", ":*"}, {"*:doc:", ""}, {"app:*:doc:", ""}, {"doc:", ":*:x"}, {"[a-z]*\\:", ""}};
@@ -145,9 +144,8 @@ START_TEST(a_message_costs_a_few_steps_among_many_patterns)
         fake_run("PUNSUBSCRIBE");
     }
 }
-END_TEST
 
-START_TEST(a_client_gets_its_matches_in_the_order_of_their_first_subscription)
+TEST(a_client_gets_its_matches_in_the_order_of_their_first_subscription)
 {
     static const char *const patterns[] = {"*c", "ab*", "*", "a*", "abc", "?b?", "a*c"};
     char line[96];
@@ -165,9 +163,8 @@ START_TEST(a_client_gets_its_matches_in_the_order_of_their_first_subscription)
         ck_assert_ptr_nonnull(at = strstr(at, line));
     }
 }
-END_TEST
 
-START_TEST(the_filter_passes_over_a_message_without_reading_its_channel)
+TEST(the_filter_passes_over_a_message_without_reading_its_channel)
 {
     fake_run("SUBSCRIBE news");
     fake_run("PSUBSCRIBE __hearsay__:* doc:*");
@@ -179,15 +176,5 @@ START_TEST(the_filter_passes_over_a_message_without_reading_its_channel)
     fake_run("PUNSUBSCRIBE *:1");
     ck_assert_uint_eq(deliver("cache:1", NULL, &(int32_t){0}), 0);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        the_index_agrees_with_the_plain_scan_while_patterns_come_and_go,
-        a_message_costs_a_few_steps_among_many_patterns,
-        a_client_gets_its_matches_in_the_order_of_their_first_subscription,
-        the_filter_passes_over_a_message_without_reading_its_channel,
-    };
-    return hs_test_main(fake_suite("patterns", tests, sizeof(tests) / sizeof(const TTest *)));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

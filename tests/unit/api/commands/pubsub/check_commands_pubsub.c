@@ -15,7 +15,7 @@ static uint32_t deliver(const char *channel, const char *message, bool sharded)
     return fake_deliver(&p, sharded);
 }
 
-START_TEST(a_channel_is_delivered_to_its_subscriber_in_both_protocols)
+TEST(a_channel_is_delivered_to_its_subscriber_in_both_protocols)
 {
     ck_reply("SUBSCRIBE a b", "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n"
                               "*3\r\n$9\r\nsubscribe\r\n$1\r\nb\r\n:2\r\n");
@@ -31,9 +31,8 @@ START_TEST(a_channel_is_delivered_to_its_subscriber_in_both_protocols)
     deliver("a", "hi", false);
     ck_assert_str_eq(fake.out.p, ">3\r\n$7\r\nmessage\r\n$1\r\na\r\n$2\r\nhi\r\n");
 }
-END_TEST
 
-START_TEST(patterns_come_after_the_channel_and_count_apart)
+TEST(patterns_come_after_the_channel_and_count_apart)
 {
     fake_run("SUBSCRIBE abc");
     fake_run("PSUBSCRIBE a* [^a]* A*");
@@ -44,9 +43,8 @@ START_TEST(patterns_come_after_the_channel_and_count_apart)
     ck_reply("PUBSUB NUMPAT", ":0\r\n");
     ck_assert_uint_eq(deliver("abc", "x", false), 0);
 }
-END_TEST
 
-START_TEST(names_may_hold_any_byte)
+TEST(names_may_hold_any_byte)
 {
     static const char subscribe[] = "*2\r\n$9\r\nSUBSCRIBE\r\n$3\r\na\0b\r\n";
     fake_feed(subscribe, sizeof(subscribe) - 1);
@@ -55,9 +53,8 @@ START_TEST(names_may_hold_any_byte)
     p.channel = (const uint8_t *)"a\0c";
     ck_assert_uint_eq(fake_deliver(&p, false), 0);
 }
-END_TEST
 
-START_TEST(a_thousand_channels_are_found_and_let_go_in_any_order)
+TEST(a_thousand_channels_are_found_and_let_go_in_any_order)
 {
     char line[64];
     for (int i = 0; i < 1000; i++) {
@@ -75,9 +72,8 @@ START_TEST(a_thousand_channels_are_found_and_let_go_in_any_order)
     ck_assert(!fake.has_subscribers);
     ck_reply("PUBSUB CHANNELS", "*0\r\n");
 }
-END_TEST
 
-START_TEST(with_subscriptions_resp2_allows_few_commands_and_resp3_all)
+TEST(with_subscriptions_resp2_allows_few_commands_and_resp3_all)
 {
     fake_run("SUBSCRIBE a");
     ck_line("INFO", "-ERR Can't execute 'info': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
@@ -93,9 +89,8 @@ START_TEST(with_subscriptions_resp2_allows_few_commands_and_resp3_all)
     fake_run("SUBSCRIBE a");
     ck_reply("PING", "+PONG\r\n");
 }
-END_TEST
 
-START_TEST(who_listens_is_a_client_of_the_type_pubsub)
+TEST(who_listens_is_a_client_of_the_type_pubsub)
 {
     static const char *const subscribes[] = {"SUBSCRIBE a", "PSUBSCRIBE a*"};
 
@@ -112,9 +107,8 @@ START_TEST(who_listens_is_a_client_of_the_type_pubsub)
     fake_run("SUBSCRIBE a");
     ck_reply("CLIENT KILL TYPE pubsub SKIPME no", ":1\r\n");
 }
-END_TEST
 
-START_TEST(shard_channels_are_redirected_as_keys_are)
+TEST(shard_channels_are_redirected_as_keys_are)
 {
     uint16_t slot = commands_key_slot("x", 1);
     char line[128];
@@ -134,9 +128,8 @@ START_TEST(shard_channels_are_redirected_as_keys_are)
     fake.view.conf.allow_pubsubshard_when_down = false;
     ck_line("SSUBSCRIBE x", "-CLUSTERDOWN The cluster is down");
 }
-END_TEST
 
-START_TEST(a_shard_channel_ends_when_its_slot_goes)
+TEST(a_shard_channel_ends_when_its_slot_goes)
 {
     uint16_t slot = commands_key_slot("x", 1);
     fake.topo->owner[slot] = 0;
@@ -157,9 +150,8 @@ START_TEST(a_shard_channel_ends_when_its_slot_goes)
                                  "*3\r\n$12\r\nsunsubscribe\r\n$4\r\n{x}2\r\n:0\r\n");
     ck_assert(!fake.has_subscribers);
 }
-END_TEST
 
-START_TEST(publish_asks_the_owner_and_answers_with_its_number)
+TEST(publish_asks_the_owner_and_answers_with_its_number)
 {
     fake.number = 7;
     ck_reply("PUBLISH chan message", ":7\r\n");
@@ -167,9 +159,8 @@ START_TEST(publish_asks_the_owner_and_answers_with_its_number)
     ck_assert_int_eq(fake.cmd.type, HS_CMD_PUBLISH);
     ck_assert(!fake.cmd.publish.sharded);
 }
-END_TEST
 
-START_TEST(a_message_beyond_the_frame_bound_is_refused)
+TEST(a_message_beyond_the_frame_bound_is_refused)
 {
     size_t n = HS_PUBLISH_MAX;
     char *line = malloc(n + 64);
@@ -182,9 +173,8 @@ START_TEST(a_message_beyond_the_frame_bound_is_refused)
     ck_assert_uint_eq(fake.requests_n, 0);
     free(line);
 }
-END_TEST
 
-START_TEST(a_subscriber_that_leaves_is_forgotten)
+TEST(a_subscriber_that_leaves_is_forgotten)
 {
     fake_run("SUBSCRIBE a");
     fake_run("PSUBSCRIBE b");
@@ -193,30 +183,11 @@ START_TEST(a_subscriber_that_leaves_is_forgotten)
     ck_assert(!fake.has_subscribers);
     ck_assert_uint_eq(deliver("a", "x", false), 0);
 }
-END_TEST
 
-START_TEST(replies_that_are_off_do_not_silence_messages)
+TEST(replies_that_are_off_do_not_silence_messages)
 {
     fake_run("CLIENT REPLY OFF");
     ck_reply("SUBSCRIBE a", "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        a_channel_is_delivered_to_its_subscriber_in_both_protocols,
-        patterns_come_after_the_channel_and_count_apart,
-        names_may_hold_any_byte,
-        a_thousand_channels_are_found_and_let_go_in_any_order,
-        with_subscriptions_resp2_allows_few_commands_and_resp3_all,
-        who_listens_is_a_client_of_the_type_pubsub,
-        shard_channels_are_redirected_as_keys_are,
-        a_shard_channel_ends_when_its_slot_goes,
-        publish_asks_the_owner_and_answers_with_its_number,
-        a_message_beyond_the_frame_bound_is_refused,
-        a_subscriber_that_leaves_is_forgotten,
-        replies_that_are_off_do_not_silence_messages,
-    };
-    return hs_test_main(fake_suite("admin pubsub", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -20,7 +20,7 @@ static void with_password(const char *password)
     reopen();
 }
 
-START_TEST(tables_are_in_the_order_of_names)
+TEST(tables_are_in_the_order_of_names)
 {
     for (size_t i = 0; i < commands_n(); i++) {
         const struct commands_cmd *cmd = commands_command(i);
@@ -32,7 +32,6 @@ START_TEST(tables_are_in_the_order_of_names)
             ck_assert_msg(strstr(s->summary, ": ") != NULL, "%s %s: no usage", cmd->name, s->name);
     }
 }
-END_TEST
 
 /* A key specification: from argument 1 to `last`, one after the other. */
 #define KEYS(flags, last) \
@@ -132,13 +131,12 @@ static const struct {
                 "$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"},
 };
 
-START_TEST(commands_reply_as_the_stock_server)
+TEST(commands_reply_as_the_stock_server, .loops = ROWS(plain))
 {
     ck_reply(plain[_i].line, plain[_i].reply);
 }
-END_TEST
 
-START_TEST(hello_3_is_a_map)
+TEST(hello_3_is_a_map)
 {
     const char *reply = fake_run("hello 3 setname me");
     ck_assert_msg(strncmp(reply, "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n", 27) == 0, "%s", reply);
@@ -147,9 +145,8 @@ START_TEST(hello_3_is_a_map)
     fake_run("reset");
     ck_reply("client getname", "$-1\r\n");
 }
-END_TEST
 
-START_TEST(a_password_is_asked_for)
+TEST(a_password_is_asked_for)
 {
     static const char big[] = "*11\r\n$4\r\nping\r\n";
     with_password("secret");
@@ -170,9 +167,8 @@ START_TEST(a_password_is_asked_for)
     ck_assert_str_eq(fake.out.p, "-ERR Protocol error: unauthenticated multibulk length\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-START_TEST(guards_of_other_hosts_ask_without_a_password_and_no_more)
+TEST(guards_of_other_hosts_ask_without_a_password_and_no_more)
 {
     static const struct hs_client_info info = {.peer = "10.0.0.1:5000", .local = "10.0.0.2:7000"};
     fake.ops.close(fake.session);
@@ -195,9 +191,8 @@ START_TEST(guards_of_other_hosts_ask_without_a_password_and_no_more)
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
         ck_assert_int_eq(strncmp(fake_run(refused[i]), "-DENIED protected mode", 22), 0);
 }
-END_TEST
 
-START_TEST(protected_mode_turns_strangers_away)
+TEST(protected_mode_turns_strangers_away)
 {
     static const struct hs_client_info info = {.peer = "10.0.0.1:5000", .local = "10.0.0.2:7000"};
     fake.out.n = 0;
@@ -214,9 +209,8 @@ START_TEST(protected_mode_turns_strangers_away)
     ck_assert_ptr_nonnull(session);
     fake.ops.close(session);
 }
-END_TEST
 
-START_TEST(client_list_shows_the_session)
+TEST(client_list_shows_the_session)
 {
     fake_run("client setname me");
     const char *reply = fake_run("client list");
@@ -225,9 +219,8 @@ START_TEST(client_list_shows_the_session)
     ck_assert_ptr_nonnull(strstr(reply, " cmd=client|list user=default redir=-1 resp=2 "));
     ck_assert_ptr_nonnull(strstr(fake_run("client info"), "id=1 "));
 }
-END_TEST
 
-START_TEST(a_killed_client_is_closed)
+TEST(a_killed_client_is_closed)
 {
     static const struct hs_client_info info = {.peer = "127.0.0.1:6000", .loopback = true};
     void *other = fake.ops.open(fake.ops.ctx, &info, &fake.out);
@@ -241,9 +234,8 @@ START_TEST(a_killed_client_is_closed)
     fake_feed("client kill id 1 skipme no\nping\n", 32);
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-START_TEST(an_idle_killed_client_is_closed_by_its_reactors_next_turn)
+TEST(an_idle_killed_client_is_closed_by_its_reactors_next_turn)
 {
     static const struct hs_client_info info = {
         .conn = {.ix = 7, .gen = 1}, .peer = "127.0.0.1:6000", .loopback = true};
@@ -259,18 +251,16 @@ START_TEST(an_idle_killed_client_is_closed_by_its_reactors_next_turn)
     fake.ops.turn(fake.ops.ctx, 0);
     ck_assert_uint_eq(fake.killed_n, 1);
 }
-END_TEST
 
-START_TEST(who_kills_itself_reads_the_reply)
+TEST(who_kills_itself_reads_the_reply)
 {
     ck_reply("client kill id 1 skipme no", ":1\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
     fake.ops.turn(fake.ops.ctx, 0);
     ck_assert_uint_eq(fake.killed_n, 0);
 }
-END_TEST
 
-START_TEST(replies_can_be_switched_off)
+TEST(replies_can_be_switched_off)
 {
     ck_reply("client reply off", "");
     ck_reply("ping", "");
@@ -279,17 +269,15 @@ START_TEST(replies_can_be_switched_off)
     ck_reply("cluster saveconfig", "");
     ck_reply("ping", "+PONG\r\n");
 }
-END_TEST
 
-START_TEST(quit_closes_and_ignores_the_rest)
+TEST(quit_closes_and_ignores_the_rest)
 {
     fake_feed("quit\nping\n", 10);
     ck_assert_str_eq(fake.out.p, "+OK\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-START_TEST(config_get_echoes_a_name_and_completes_a_pattern)
+TEST(config_get_echoes_a_name_and_completes_a_pattern)
 {
     ck_reply("config get PORT", "*2\r\n$4\r\nPORT\r\n$4\r\n6379\r\n");
     ck_reply("config get P?RT", "*2\r\n$4\r\nport\r\n$4\r\n6379\r\n");
@@ -298,9 +286,8 @@ START_TEST(config_get_echoes_a_name_and_completes_a_pattern)
              "*2\r\n$25\r\ncluster-slave-no-failover\r\n$2\r\nno\r\n");
     ck_reply("config get \"\"", "*0\r\n");
 }
-END_TEST
 
-START_TEST(config_set_takes_all_or_none)
+TEST(config_set_takes_all_or_none)
 {
     ck_reply("config set cluster-node-timeout 5000 loglevel verbose", "+OK\r\n");
     ck_assert_int_eq(fake.kind, HS_REQ_CONF);
@@ -318,9 +305,8 @@ START_TEST(config_set_takes_all_or_none)
              "be at most 10000 until a restart, because its tables are sized at start-up\r\n");
     ck_assert_uint_eq(fake.requests_n, 0);
 }
-END_TEST
 
-START_TEST(info_has_its_sections)
+TEST(info_has_its_sections)
 {
     const char *reply = fake_run("info");
     static const char *const lines[] = {
@@ -343,9 +329,8 @@ START_TEST(info_has_its_sections)
     ck_assert_ptr_nonnull(strstr(fake_run("info errorstats"), "errorstat_ERR:count=1\r\n"));
     ck_assert_ptr_nonnull(strstr(fake_run("info server cpu"), "# CPU"));
 }
-END_TEST
 
-START_TEST(info_tells_of_saves_that_fail)
+TEST(info_tells_of_saves_that_fail)
 {
     ck_assert_ptr_nonnull(strstr(fake_run("info persistence"),
                                  "\r\nhearsay_save_failures:0\r\nhearsay_save_error:\r\n"));
@@ -356,9 +341,8 @@ START_TEST(info_tells_of_saves_that_fail)
     ck_assert_ptr_nonnull(strstr(reply, "\r\nhearsay_save_error:write: No space left on device"));
     ck_assert_ptr_nonnull(strstr(reply, "\r\nrdb_last_bgsave_status:ok\r\n"));
 }
-END_TEST
 
-START_TEST(info_has_the_counters_of_all_rooms_when_asked)
+TEST(info_has_the_counters_of_all_rooms_when_asked)
 {
     fake.view.core_counters_n = 1;
     fake.view.core_counters[0] = 17;
@@ -377,9 +361,8 @@ START_TEST(info_has_the_counters_of_all_rooms_when_asked)
         ck_assert_ptr_nonnull(strstr(reply, "net_wire_signature:23\r\n"));
     }
 }
-END_TEST
 
-START_TEST(a_replica_says_so)
+TEST(a_replica_says_so)
 {
     fake.topo->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     fake.topo->nodes[0].master = 1;
@@ -389,9 +372,8 @@ START_TEST(a_replica_says_so)
                                  "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7001\r\n"));
     ck_assert_ptr_nonnull(strstr(fake_run("hello"), "$7\r\nreplica\r\n"));
 }
-END_TEST
 
-START_TEST(transactions_queue_and_run)
+TEST(transactions_queue_and_run)
 {
     ck_reply("multi", "+OK\r\n");
     ck_reply("multi", "-ERR MULTI calls can not be nested\r\n");
@@ -410,9 +392,8 @@ START_TEST(transactions_queue_and_run)
     ck_reply("discard", "+OK\r\n");
     ck_reply("ping", "+PONG\r\n");
 }
-END_TEST
 
-START_TEST(a_browser_gives_no_commands)
+TEST(a_browser_gives_no_commands)
 {
     static const char *const requests[] = {
         "POST / HTTP/1.1\r\nHost: x\r\n\r\nping\r\n",
@@ -430,9 +411,8 @@ START_TEST(a_browser_gives_no_commands)
     ck_assert_str_eq(fake.out.p, "-ERR wrong number of arguments for 'get' command\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-START_TEST(shutdown_and_sleep_go_to_the_owner)
+TEST(shutdown_and_sleep_go_to_the_owner)
 {
     fake.hold = true;
     fake_feed("shutdown nosave\n", 16);
@@ -444,9 +424,8 @@ START_TEST(shutdown_and_sleep_go_to_the_owner)
     ck_reply("debug sleep 0.25", "+OK\r\n");
     ck_assert_int_eq(fake.kind, HS_REQ_SLEEP);
 }
-END_TEST
 
-START_TEST(command_covers_the_table)
+TEST(command_covers_the_table)
 {
     char expected[32];
     snprintf(expected, sizeof(expected), ":%zu\r\n", commands_n());
@@ -459,17 +438,15 @@ START_TEST(command_covers_the_table)
     snprintf(expected, sizeof(expected), "%%%zu\r\n", commands_n());
     ck_assert_int_eq(strncmp(fake_run("command docs"), expected, strlen(expected)), 0);
 }
-END_TEST
 
-START_TEST(bad_bytes_end_the_session)
+TEST(bad_bytes_end_the_session)
 {
     fake_feed("*1\r\nx\r\n", 7);
     ck_assert_str_eq(fake.out.p, "-ERR Protocol error: expected '$', got 'x'\r\n");
     ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
-END_TEST
 
-START_TEST(patterns_match_as_on_the_servers)
+TEST(patterns_match_as_on_the_servers)
 {
     static const struct {
         const char *pattern, *text;
@@ -499,41 +476,10 @@ START_TEST(patterns_match_as_on_the_servers)
                       globs[i].pattern, globs[i].text);
     }
 }
-END_TEST
 
-int main(void)
+static void prepare(void)
 {
     hs_commands_add(hs_failover_commands);
-    const TTest *tests[] = {
-        tables_are_in_the_order_of_names,
-        hello_3_is_a_map,
-        a_password_is_asked_for,
-        guards_of_other_hosts_ask_without_a_password_and_no_more,
-        protected_mode_turns_strangers_away,
-        client_list_shows_the_session,
-        a_killed_client_is_closed,
-        an_idle_killed_client_is_closed_by_its_reactors_next_turn,
-        who_kills_itself_reads_the_reply,
-        replies_can_be_switched_off,
-        quit_closes_and_ignores_the_rest,
-        config_get_echoes_a_name_and_completes_a_pattern,
-        config_set_takes_all_or_none,
-        info_has_its_sections,
-        info_tells_of_saves_that_fail,
-        info_has_the_counters_of_all_rooms_when_asked,
-        a_replica_says_so,
-        transactions_queue_and_run,
-        a_browser_gives_no_commands,
-        shutdown_and_sleep_go_to_the_owner,
-        command_covers_the_table,
-        bad_bytes_end_the_session,
-        patterns_match_as_on_the_servers,
-    };
-    Suite *s = fake_suite("admin_basics", tests, sizeof(tests) / sizeof(tests[0]));
-    TCase *t = tcase_create("plain");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    tcase_add_loop_test(t, commands_reply_as_the_stock_server, 0,
-                        (int)(sizeof(plain) / sizeof(plain[0])));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }
+
+FIXTURE(.prepare = prepare, .setup = fake_setup, .teardown = fake_teardown);

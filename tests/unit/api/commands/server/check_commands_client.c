@@ -12,7 +12,7 @@ static const char *run_long(const char *command, int n)
     return fake_run(line);
 }
 
-START_TEST(names_have_a_length_and_the_refusal_says_so)
+TEST(names_have_a_length_and_the_refusal_says_so)
 {
     static const char *const commands[] = {"client setname", "client setinfo lib-name",
                                            "client setinfo lib-ver", "hello 2 setname"};
@@ -25,9 +25,8 @@ START_TEST(names_have_a_length_and_the_refusal_says_so)
     ck_reply("client setname \"\"", "+OK\r\n");
     ck_reply("client getname", "$-1\r\n");
 }
-END_TEST
 
-START_TEST(tracking_is_off_until_it_is_asked_for)
+TEST(tracking_is_off_until_it_is_asked_for)
 {
     ck_reply("client getredir", ":-1\r\n");
     ck_reply("client trackinginfo", "*6\r\n$5\r\nflags\r\n*1\r\n$3\r\noff\r\n$8\r\nredirect\r\n"
@@ -44,9 +43,8 @@ START_TEST(tracking_is_off_until_it_is_asked_for)
     fake_run("reset");
     ck_reply("client getredir", ":-1\r\n");
 }
-END_TEST
 
-START_TEST(prefixes_are_kept_until_tracking_ends)
+TEST(prefixes_are_kept_until_tracking_ends)
 {
     ck_reply("client tracking on bcast prefix a prefix b", "+OK\r\n");
     ck_reply("client tracking on bcast prefix c", "+OK\r\n");
@@ -55,14 +53,13 @@ START_TEST(prefixes_are_kept_until_tracking_ends)
     ck_reply("client tracking off", "+OK\r\n");
     ck_assert_ptr_nonnull(strstr(fake_run("client trackinginfo"), "prefixes\r\n*0\r\n"));
 }
-END_TEST
 
 #define OVERLAPS(a, what, b) \
     "-ERR Prefix '" a "' overlaps with " what " prefix '" b \
     "'. Prefixes for a single client must not overlap."
 
 /* Asked of Redis 7.0 and 8.0 and Valkey 9.1. */
-START_TEST(prefixes_may_not_overlap)
+TEST(prefixes_may_not_overlap)
 {
     ck_line("client tracking on bcast prefix foo prefix foobar",
             OVERLAPS("foo", "another provided", "foobar"));
@@ -78,7 +75,6 @@ START_TEST(prefixes_may_not_overlap)
     ck_assert_ptr_nonnull(strstr(fake_run("client trackinginfo"),
                                  "prefixes\r\n*3\r\n$0\r\n\r\n$3\r\nbar\r\n$3\r\nfoo\r\n"));
 }
-END_TEST
 
 /* From `first` to before `end`, in `len` digits: none begins another. */
 static const char *track(int first, int end, int len)
@@ -90,7 +86,7 @@ static const char *track(int first, int end, int len)
     return fake_run(line);
 }
 
-START_TEST(prefixes_have_a_bound)
+TEST(prefixes_have_a_bound)
 {
     static const char refusal[] =
         "-ERR a client can have 1000 prefixes at most, and 64 kB of them\r\n";
@@ -103,7 +99,6 @@ START_TEST(prefixes_have_a_bound)
     ck_reply("client tracking on bcast prefix x", refusal);
     ck_reply("client getredir", ":0\r\n"); /* the others stay */
 }
-END_TEST
 
 /* As Redis 7.0 and Valkey 9.1 answer. */
 static const struct {
@@ -147,26 +142,9 @@ static const struct {
     {"waitaof 0 0 0", "*2\r\n:0\r\n:0\r\n"},
 };
 
-START_TEST(clients_get_the_stock_servers_answers)
+TEST(clients_get_the_stock_servers_answers, .loops = ROWS(answers))
 {
     ck_reply(answers[_i].line, answers[_i].reply);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *tests[] = {
-        names_have_a_length_and_the_refusal_says_so,
-        tracking_is_off_until_it_is_asked_for,
-        prefixes_are_kept_until_tracking_ends,
-        prefixes_may_not_overlap,
-        prefixes_have_a_bound,
-    };
-    Suite *s = fake_suite("admin_client", tests, sizeof(tests) / sizeof(tests[0]));
-    TCase *t = tcase_create("answers");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    tcase_add_loop_test(t, clients_get_the_stock_servers_answers, 0,
-                        (int)(sizeof(answers) / sizeof(answers[0])));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -5,7 +5,7 @@
 #define FAILED(name, why) \
     "-ERR CONFIG SET failed (possibly related to argument '" name "') - " why "\r\n"
 
-START_TEST(a_data_store_directive_is_accepted_and_changes_nothing)
+TEST(a_data_store_directive_is_accepted_and_changes_nothing)
 {
     ck_reply("config set appendonly yes", "+OK\r\n");
     ck_reply("config set save \"\" maxmemory 100mb repl-timeout 5", "+OK\r\n");
@@ -17,10 +17,9 @@ START_TEST(a_data_store_directive_is_accepted_and_changes_nothing)
              FAILED("APPENDONLY", "duplicate parameter"));
     ck_reply("config set appendonly yes port 1", FAILED("port", "can't set immutable config"));
 }
-END_TEST
 
 /* Tools look them up in the answer. */
-START_TEST(what_holds_without_data_is_shown)
+TEST(what_holds_without_data_is_shown)
 {
     ck_reply("config set maxmemory 100mb databases 16", "+OK\r\n");
     ck_reply("config get maxmemory", "*2\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n");
@@ -34,9 +33,8 @@ START_TEST(what_holds_without_data_is_shown)
     for (uint32_t i = 0; (name = hs_conf_fixed(i, &value)) != NULL; i++)
         ck_assert_msg(hs_conf_is_ignored(name, strlen(name)), "%s", name);
 }
-END_TEST
 
-START_TEST(the_pair_that_breaks_the_whole_is_named)
+TEST(the_pair_that_breaks_the_whole_is_named)
 {
     fake.view.conf.ping_interval_ms = 1000;
     fake.requests_n = 0;
@@ -50,9 +48,8 @@ START_TEST(the_pair_that_breaks_the_whole_is_named)
     /* What is wrong only on the way is not wrong. */
     ck_reply("config set cluster-node-timeout 500 cluster-ping-interval 100", "+OK\r\n");
 }
-END_TEST
 
-START_TEST(rewrite_is_asked_of_the_owner)
+TEST(rewrite_is_asked_of_the_owner)
 {
     fake.admin->conf.config_file = "/no/such/file";
     ck_reply("config rewrite", "+OK\r\n");
@@ -64,15 +61,5 @@ START_TEST(rewrite_is_asked_of_the_owner)
     ck_assert(fake.ops.reply(fake.session, fake.held, &fake.out));
     ck_assert_str_eq(fake.out.p, "-ERR Rewriting config file: no room\r\n");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        a_data_store_directive_is_accepted_and_changes_nothing,
-        what_holds_without_data_is_shown,
-        the_pair_that_breaks_the_whole_is_named,
-        rewrite_is_asked_of_the_owner,
-    };
-    return hs_test_main(fake_suite("admin_config", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

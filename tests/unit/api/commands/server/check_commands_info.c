@@ -15,7 +15,7 @@ static double field(const char *section, const char *name)
     return strtod(at + strlen(line), NULL);
 }
 
-START_TEST(rates_are_those_since_an_info_some_time_ago)
+TEST(rates_are_those_since_an_info_some_time_ago)
 {
     for (int i = 0; i < 98; i++)
         fake_run("ping");
@@ -28,9 +28,8 @@ START_TEST(rates_are_those_since_an_info_some_time_ago)
     fake_run("config resetstat");
     ck_assert_double_le(field("stats", "instantaneous_ops_per_sec"), 1); /* this INFO */
 }
-END_TEST
 
-START_TEST(memory_is_told_to_people_too)
+TEST(memory_is_told_to_people_too)
 {
     double bytes = field("memory", "used_memory"), total = field("memory", "total_system_memory");
     ck_assert_double_gt(total, bytes);
@@ -38,9 +37,8 @@ START_TEST(memory_is_told_to_people_too)
     ck_assert_double_eq_tol(field("memory", "used_memory_human"),
                             field("memory", "used_memory") / (1024 * 1024), 0.5);
 }
-END_TEST
 
-START_TEST(memory_is_current_while_no_descriptor_is_free)
+TEST(memory_is_current_while_no_descriptor_is_free)
 {
     enum { BYTES = 16 << 20 };
     struct rlimit limit;
@@ -56,9 +54,8 @@ START_TEST(memory_is_current_while_no_descriptor_is_free)
     hs_free(block);
     ck_assert_double_gt(after, before + BYTES / 2.0);
 }
-END_TEST
 
-START_TEST(latencystats_tells_how_long_most_calls_took)
+TEST(latencystats_tells_how_long_most_calls_took)
 {
     struct cmdstat *ping =
         &fake.admin->reactors[0]
@@ -71,15 +68,5 @@ START_TEST(latencystats_tells_how_long_most_calls_took)
                                  "p99.9=1056.767\r\n"));
     ck_assert_ptr_null(strstr(fake_run("info"), "latency_percentiles"));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        rates_are_those_since_an_info_some_time_ago,
-        memory_is_told_to_people_too,
-        memory_is_current_while_no_descriptor_is_free,
-        latencystats_tells_how_long_most_calls_took,
-    };
-    return hs_test_main(fake_suite("admin_info", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

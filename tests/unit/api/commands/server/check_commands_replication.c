@@ -26,7 +26,7 @@ static void ck_has(const char *text)
     ck_assert_msg(strstr(reply, text) != NULL, "%s is not in %s", text, reply);
 }
 
-START_TEST(a_master_lists_the_replicas_it_has_a_link_to)
+TEST(a_master_lists_the_replicas_it_has_a_link_to)
 {
     with_replicas();
     ck_reply("role", "*3\r\n$6\r\nmaster\r\n:0\r\n*1\r\n*3\r\n$9\r\n127.0.0.1\r\n$4\r\n7003\r\n"
@@ -36,26 +36,23 @@ START_TEST(a_master_lists_the_replicas_it_has_a_link_to)
     fake.topo->nodes[4].link_to_ms = 77;
     ck_has("\r\nslave1:ip=127.0.0.1,port=7004,state=online,offset=0,lag=-1\r\n");
 }
-END_TEST
 
-START_TEST(a_master_shows_its_switchover)
+TEST(a_master_shows_its_switchover)
 {
     ck_has("master_failover_state:no-failover\r\n");
     fake.topo->is_paused = true;
     ck_has("master_failover_state:waiting-for-sync\r\n");
 }
-END_TEST
 
-START_TEST(a_failed_replica_and_one_without_a_link_are_not_listed)
+TEST(a_failed_replica_and_one_without_a_link_are_not_listed)
 {
     with_replicas();
     fake.topo->nodes[3].flags |= HS_NODE_FAIL;
     ck_has("connected_slaves:0\r\nmaster_failover_state:");
     ck_reply("role", "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n");
 }
-END_TEST
 
-START_TEST(a_replica_tells_of_its_link_to_the_master)
+TEST(a_replica_tells_of_its_link_to_the_master)
 {
     as_replica();
     fake.topo->nodes[1].pong_received_ms = commands_now_ms() - 3500;
@@ -68,9 +65,8 @@ START_TEST(a_replica_tells_of_its_link_to_the_master)
     fake.topo->nodes[0].master = HS_TOPO_NONE;
     ck_has("role:slave\r\nmaster_host:\r\nmaster_port:0\r\nmaster_link_status:down\r\n");
 }
-END_TEST
 
-START_TEST(a_replica_without_data_is_loading_unless_its_master_has_none_either)
+TEST(a_replica_without_data_is_loading_unless_its_master_has_none_either)
 {
     static const struct {
         int64_t master, replica;
@@ -91,16 +87,5 @@ START_TEST(a_replica_without_data_is_loading_unless_its_master_has_none_either)
         ck_assert_msg(strncmp(at, expected, strlen(expected)) == 0, "%zu: %.30s", i, at);
     }
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        a_master_lists_the_replicas_it_has_a_link_to,
-        a_master_shows_its_switchover,
-        a_failed_replica_and_one_without_a_link_are_not_listed,
-        a_replica_tells_of_its_link_to_the_master,
-        a_replica_without_data_is_loading_unless_its_master_has_none_either,
-    };
-    return hs_test_main(fake_suite("admin_replication", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -34,7 +34,7 @@ static const char *entry(int n, int *id)
         ck_assert_msg(strncmp(got, text WHO, strlen(text WHO)) == 0, "%s", got); \
     } while (0)
 
-START_TEST(slow_commands_are_kept_newest_first)
+TEST(slow_commands_are_kept_newest_first)
 {
     fake_run("ping");
     ck_reply("slowlog len", ":0\r\n");
@@ -52,9 +52,8 @@ START_TEST(slow_commands_are_kept_newest_first)
     ck_reply("slowlog reset", "+OK\r\n");
     ck_reply("slowlog get", "*0\r\n");
 }
-END_TEST
 
-START_TEST(the_oldest_give_way)
+TEST(the_oldest_give_way)
 {
     keep(0, 3);
     for (int i = 0; i < 5; i++)
@@ -71,7 +70,6 @@ START_TEST(the_oldest_give_way)
     keep(-1, 1);
     ck_reply("slowlog len", ":1\r\n");
 }
-END_TEST
 
 /* What the owner does for it takes at least 30 ms. */
 static void run_slowly(const char *line)
@@ -83,7 +81,7 @@ static void run_slowly(const char *line)
     fake.hold = false;
 }
 
-START_TEST(time_with_the_owner_counts_but_not_that_of_messages)
+TEST(time_with_the_owner_counts_but_not_that_of_messages)
 {
     keep(60000000, 128);
     run_slowly("cluster saveconfig");
@@ -94,9 +92,8 @@ START_TEST(time_with_the_owner_counts_but_not_that_of_messages)
     ck_reply("slowlog len", ":1\r\n");
     ck_entry(0, 0, "*2\r\n$7\r\ncluster\r\n$9\r\nbumpepoch\r\n");
 }
-END_TEST
 
-START_TEST(commands_of_a_transaction_are_kept_one_by_one)
+TEST(commands_of_a_transaction_are_kept_one_by_one)
 {
     keep(0, 128);
     fake_run("multi");
@@ -109,11 +106,10 @@ START_TEST(commands_of_a_transaction_are_kept_one_by_one)
     ck_entry(1, 1, "*2\r\n$4\r\necho\r\n$1\r\na\r\n");
     ck_entry(2, 0, "*1\r\n$5\r\nmulti\r\n");
 }
-END_TEST
 
 #define HIDDEN "$10\r\n(redacted)\r\n"
 
-START_TEST(passwords_are_not_shown)
+TEST(passwords_are_not_shown)
 {
     static const struct {
         const char *line, *shown;
@@ -136,9 +132,8 @@ START_TEST(passwords_are_not_shown)
         ck_assert_msg(strncmp(got, lines[i].shown, strlen(lines[i].shown)) == 0, "%s", got);
     }
 }
-END_TEST
 
-START_TEST(long_commands_are_cut)
+TEST(long_commands_are_cut)
 {
     char line[512] = "client list id";
     int id;
@@ -156,27 +151,13 @@ START_TEST(long_commands_are_cut)
     ck_assert_ptr_nonnull(strstr(got, "\r\n$146\r\n00"));
     ck_assert_ptr_nonnull(strstr(got, "00... (2 more bytes)\r\n" WHO));
 }
-END_TEST
 
-START_TEST(a_count_is_a_number_from_minus_one_on)
+TEST(a_count_is_a_number_from_minus_one_on)
 {
     static const char error[] = "-ERR count should be greater than or equal to -1\r\n";
     ck_reply("slowlog get -2", error);
     ck_reply("slowlog get x", error);
     ck_assert_ptr_nonnull(strstr(fake_run("slowlog get 1 2"), "Try SLOWLOG HELP."));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        slow_commands_are_kept_newest_first,
-        the_oldest_give_way,
-        time_with_the_owner_counts_but_not_that_of_messages,
-        commands_of_a_transaction_are_kept_one_by_one,
-        passwords_are_not_shown,
-        long_commands_are_cut,
-        a_count_is_a_number_from_minus_one_on,
-    };
-    return hs_test_main(fake_suite("admin_slowlog", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

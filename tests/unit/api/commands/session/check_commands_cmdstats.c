@@ -14,7 +14,7 @@ static void ck_stat(const char *cmd, unsigned calls, unsigned rejected, unsigned
     ck_assert_msg(at != NULL && strncmp(at, tail, strlen(tail)) == 0, "%s: %.60s", tail, at);
 }
 
-START_TEST(commands_that_run_are_counted_with_their_time)
+TEST(commands_that_run_are_counted_with_their_time)
 {
     ck_assert_ptr_null(strstr(fake_run("info commandstats"), "cmdstat_"));
     fake_run("ping");
@@ -26,9 +26,8 @@ START_TEST(commands_that_run_are_counted_with_their_time)
     ck_assert_ptr_null(strstr(fake_run("info"), "# Commandstats"));
     ck_assert_ptr_nonnull(strstr(fake_run("info all"), "# Commandstats"));
 }
-END_TEST
 
-START_TEST(what_is_refused_before_it_runs_is_rejected)
+TEST(what_is_refused_before_it_runs_is_rejected)
 {
     fake_run("echo");
     fake_run("cluster myid x");
@@ -44,9 +43,8 @@ START_TEST(what_is_refused_before_it_runs_is_rejected)
     fake_run("cluster nosuch");
     ck_stat("cluster", 0, 1, 0);
 }
-END_TEST
 
-START_TEST(what_runs_into_an_error_has_failed)
+TEST(what_runs_into_an_error_has_failed)
 {
     fake_run("select 1");
     ck_stat("select", 1, 0, 1);
@@ -60,9 +58,8 @@ START_TEST(what_runs_into_an_error_has_failed)
     fake_run("get k");
     ck_stat("get", 1, 0, 1);
 }
-END_TEST
 
-START_TEST(a_queued_command_counts_when_exec_runs_it)
+TEST(a_queued_command_counts_when_exec_runs_it)
 {
     fake_run("multi");
     fake_run("echo a");
@@ -75,21 +72,19 @@ START_TEST(a_queued_command_counts_when_exec_runs_it)
     ck_stat("echo", 1, 1, 0);
     ck_stat("exec", 1, 0, 0);
 }
-END_TEST
 
-START_TEST(resetstat_forgets_them)
+TEST(resetstat_forgets_them)
 {
     fake_run("ping");
     fake_run("config resetstat");
     ck_assert_ptr_null(strstr(fake_run("info commandstats"), "cmdstat_ping"));
     ck_reply("latency histogram ping", "*0\r\n");
 }
-END_TEST
 
 #define CALLS(name_n, name, calls) \
     "$" name_n "\r\n" name "\r\n*4\r\n$5\r\ncalls\r\n:" calls "\r\n$14\r\nhistogram_usec\r\n"
 
-START_TEST(times_are_shown_as_a_histogram)
+TEST(times_are_shown_as_a_histogram)
 {
     static const uint64_t ping_ns[] = {1, 1031, 1032, 66047, 66048, 3600ull * 1000000000};
     static const char calls_of_both[] = "*4\r\n" CALLS(
@@ -109,17 +104,5 @@ START_TEST(times_are_shown_as_a_histogram)
     ck_assert_int_eq(strncmp(fake_run("latency histogram cluster|myid"), "*2\r\n", 4), 0);
     ck_reply("latency histogram cluster|nodes echo", "*0\r\n");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        commands_that_run_are_counted_with_their_time,
-        what_is_refused_before_it_runs_is_rejected,
-        what_runs_into_an_error_has_failed,
-        a_queued_command_counts_when_exec_runs_it,
-        resetstat_forgets_them,
-        times_are_shown_as_a_histogram,
-    };
-    return hs_test_main(fake_suite("admin_stats", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -3,7 +3,7 @@
 #include "commands_fake.h"
 #include "same_topo.h"
 
-START_TEST(unstable_members_can_be_selected_and_stay_pfail)
+TEST(unstable_members_can_be_selected_and_stay_pfail)
 {
     fake.topo->has_list = true;
     fake.topo->nodes[1].is_doubted = fake.topo->nodes[1].is_unstable = true;
@@ -16,9 +16,8 @@ START_TEST(unstable_members_can_be_selected_and_stay_pfail)
     fake.topo->nodes[1].flags |= HS_NODE_FAIL;
     ck_reply("HEARSAY MEMBERS STATE unstable", "*0\r\n");
 }
-END_TEST
 
-START_TEST(a_wrong_filter_of_services_is_named)
+TEST(a_wrong_filter_of_services_is_named)
 {
     char line[512] = "HEARSAY SERVICES *";
     fake.topo->has_list = true;
@@ -32,9 +31,8 @@ START_TEST(a_wrong_filter_of_services_is_named)
     ck_line("HEARSAY SERVICES web TAG",
             "-ERR wrong number of arguments for 'hearsay|services' command");
 }
-END_TEST
 
-START_TEST(a_listing_one_byte_beyond_a_limit_gets_an_error)
+TEST(a_listing_one_byte_beyond_a_limit_gets_an_error)
 {
     static const char *const listings[] = {"HEARSAY MEMBERS", "HEARSAY LINKS", "CLUSTER LINKS",
                                            "CLUSTER NODES",   "CLUSTER SLOTS", "CLUSTER SHARDS"};
@@ -49,9 +47,8 @@ START_TEST(a_listing_one_byte_beyond_a_limit_gets_an_error)
         *limits[i % 2] = 0;
     }
 }
-END_TEST
 
-START_TEST(a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner)
+TEST(a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner)
 {
     struct hs_topo *t = fake.topo;
     t->is_fleet = true;
@@ -72,13 +69,5 @@ START_TEST(a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner)
     ck_assert_ptr_null(copy->topo->catalog);
     hs_published_drop(copy);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {unstable_members_can_be_selected_and_stay_pfail,
-                                  a_wrong_filter_of_services_is_named,
-                                  a_listing_one_byte_beyond_a_limit_gets_an_error,
-                                  a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner};
-    return hs_test_main(fake_suite("commands listing", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

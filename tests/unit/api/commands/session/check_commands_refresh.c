@@ -4,37 +4,28 @@
 
 #define MYID "$40\r\naaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\r\n"
 
-START_TEST(a_current_view_is_used_at_once)
+TEST(a_current_view_is_used_at_once)
 {
     fake.view.refresh_at_ms = hs_clock().mono.ms + 3600000;
     ck_reply("CLUSTER MYID", MYID);
     ck_assert_uint_eq(fake.requests_n, 0);
 }
-END_TEST
 
 /* The view stays outdated here, as it may on a starved machine. */
-START_TEST(each_command_waits_once_and_is_answered_in_order)
+TEST(each_command_waits_once_and_is_answered_in_order)
 {
     fake.view.refresh_at_ms = 1;
     ck_reply("CLUSTER MYID\nPING\nCLUSTER MYID", MYID "+PONG\r\n" MYID);
     ck_assert_uint_eq(fake.requests_n, 2);
     ck_assert_int_eq(fake.kind, HS_REQ_REFRESH);
 }
-END_TEST
 
-START_TEST(a_refresh_is_no_reply)
+TEST(a_refresh_is_no_reply)
 {
     fake.view.refresh_at_ms = 1;
     fake.err = HS_CMD_ERR_STOPPING;
     ck_reply("CLIENT REPLY SKIP\nECHO skipped\nCLUSTER MYID", MYID);
     ck_reply("MULTI\nCLUSTER MYID\nEXEC", "+OK\r\n+QUEUED\r\n*1\r\n" MYID);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {a_current_view_is_used_at_once,
-                                  each_command_waits_once_and_is_answered_in_order,
-                                  a_refresh_is_no_reply};
-    return hs_test_main(fake_suite("admin_refresh", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -23,25 +23,23 @@ static const char *feed(const char *text, int64_t ns)
         ck_assert_int_eq(fake.verdict, expected); \
     } while (0)
 
-START_TEST(a_pipeline_is_interrupted_and_goes_on_in_order)
+TEST(a_pipeline_is_interrupted_and_goes_on_in_order)
 {
     ck_feed("echo 1\necho 2\necho 3\nec", ONE_NS, "$1\r\n1\r\n", HS_CLIENT_MORE);
     ck_feed("", ONE_NS, "$1\r\n2\r\n", HS_CLIENT_MORE);
     ck_feed("ho 4\n", ONE_NS, "$1\r\n3\r\n", HS_CLIENT_MORE);
     ck_feed("", ONE_NS, "$1\r\n4\r\n", HS_CLIENT_OK);
 }
-END_TEST
 
-START_TEST(without_time_all_is_kept_and_nothing_begun)
+TEST(without_time_all_is_kept_and_nothing_begun)
 {
     ck_feed("ec", 0, "", HS_CLIENT_OK);
     ck_feed("ho 1\n", 0, "", HS_CLIENT_MORE);
     ck_feed("echo 2\n", 0, "", HS_CLIENT_MORE);
     ck_feed("", FAKE_TIME_NS, "$1\r\n1\r\n$1\r\n2\r\n", HS_CLIENT_OK);
 }
-END_TEST
 
-START_TEST(what_is_refused_or_queued_takes_its_time_too)
+TEST(what_is_refused_or_queued_takes_its_time_too)
 {
     ck_feed("get\nmulti\nping\ndiscard\n", ONE_NS,
             "-ERR wrong number of arguments for 'get' command\r\n", HS_CLIENT_MORE);
@@ -49,9 +47,8 @@ START_TEST(what_is_refused_or_queued_takes_its_time_too)
     ck_feed("", ONE_NS, "+QUEUED\r\n", HS_CLIENT_MORE);
     ck_feed("", ONE_NS, "+OK\r\n", HS_CLIENT_OK);
 }
-END_TEST
 
-START_TEST(exec_is_interrupted_between_its_commands)
+TEST(exec_is_interrupted_between_its_commands)
 {
     feed("multi\necho 1\necho 2\n", FAKE_TIME_NS);
     ck_feed("exec\necho 3\n", ONE_NS, "*2\r\n", HS_CLIENT_AMID);
@@ -60,9 +57,8 @@ START_TEST(exec_is_interrupted_between_its_commands)
     ck_feed("", ONE_NS, "$1\r\n2\r\n", HS_CLIENT_MORE);
     ck_feed("", ONE_NS, "$1\r\n3\r\n", HS_CLIENT_OK);
 }
-END_TEST
 
-START_TEST(a_request_is_made_when_its_time_has_come)
+TEST(a_request_is_made_when_its_time_has_come)
 {
     ck_feed("ping\ncluster bumpepoch\nping\n", ONE_NS, "+PONG\r\n", HS_CLIENT_MORE);
     ck_feed("", ONE_NS, "", HS_CLIENT_WAIT);
@@ -70,9 +66,8 @@ START_TEST(a_request_is_made_when_its_time_has_come)
     ck_assert(fake.ops.reply(fake.session, fake.held, &fake.out));
     ck_feed("", ONE_NS, "+PONG\r\n", HS_CLIENT_OK);
 }
-END_TEST
 
-START_TEST(what_comes_while_a_request_is_out_is_answered_behind_it)
+TEST(what_comes_while_a_request_is_out_is_answered_behind_it)
 {
     ck_feed("cluster bumpepoch\n", ONE_NS, "", HS_CLIENT_WAIT);
     ck_feed("ping\n*x\r\n", 0, "", HS_CLIENT_OK);
@@ -81,17 +76,5 @@ START_TEST(what_comes_while_a_request_is_out_is_answered_behind_it)
     ck_feed("", FAKE_TIME_NS, "+PONG\r\n-ERR Protocol error: invalid multibulk length\r\n",
             HS_CLIENT_CLOSE);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        a_pipeline_is_interrupted_and_goes_on_in_order,
-        without_time_all_is_kept_and_nothing_begun,
-        what_is_refused_or_queued_takes_its_time_too,
-        exec_is_interrupted_between_its_commands,
-        a_request_is_made_when_its_time_has_come,
-        what_comes_while_a_request_is_out_is_answered_behind_it,
-    };
-    return hs_test_main(fake_suite("admin_session", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -2,7 +2,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
-START_TEST(info_has_all_of_a_long_path)
+TEST(info_has_all_of_a_long_path)
 {
     static char path[4000], line[sizeof(path) + 100];
     memset(path, 'p', sizeof(path) - 1);
@@ -13,12 +13,5 @@ START_TEST(info_has_all_of_a_long_path)
     snprintf(line, sizeof(line), "\r\nconfig_file:%s\r\nio_threads_active:", path);
     ck_assert_ptr_nonnull(strstr(info, line));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        info_has_all_of_a_long_path,
-    };
-    return hs_test_main(fake_suite("admin_text", tests, sizeof(tests) / sizeof(tests[0])));
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -24,13 +24,12 @@ static const struct {
     {"module load /tmp/x.so", "-ERR hearsay has no modules: it cannot load or unload any\r\n"},
 };
 
-START_TEST(a_server_with_nothing_to_tell_says_so)
+TEST(a_server_with_nothing_to_tell_says_so, .loops = ROWS(plain))
 {
     ck_reply(plain[_i].line, plain[_i].reply);
 }
-END_TEST
 
-START_TEST(a_password_is_shown_as_its_hash)
+TEST(a_password_is_shown_as_its_hash)
 {
     static const char hash[] = "d0c04f4b1951e4aeaaec8223ed2039e542f3aae805a6fa7f6d794e5afff5d272";
     char expected[256];
@@ -44,18 +43,5 @@ START_TEST(a_password_is_shown_as_its_hash)
              hash);
     ck_reply("acl getuser default", expected);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        a_password_is_shown_as_its_hash,
-    };
-    Suite *s = fake_suite("admin_monitors", tests, sizeof(tests) / sizeof(tests[0]));
-    TCase *t = tcase_create("plain");
-    tcase_add_checked_fixture(t, fake_setup, fake_teardown);
-    tcase_add_loop_test(t, a_server_with_nothing_to_tell_says_so, 0,
-                        sizeof(plain) / sizeof(plain[0]));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = fake_setup, .teardown = fake_teardown);

@@ -54,7 +54,7 @@ static void crowd(void)
     s.core->state.ok = true; /* or every tick would be asked for */
 }
 
-START_TEST(pings_that_are_due_together_leave_in_several_ticks)
+TEST(pings_that_are_due_together_leave_in_several_ticks)
 {
     enum { N = CROWD_N };
     uint32_t sent = 0, ticks = 0;
@@ -70,11 +70,10 @@ START_TEST(pings_that_are_due_together_leave_in_several_ticks)
     ck_assert_uint_eq(sent, N - 1);
     ck_assert_uint_ge(ticks, 2);
 }
-END_TEST
 
 /* Eight at a time, ten milliseconds apart; and sixteen in a tick, of which the first has begun a
  * millisecond ago when they are due. */
-START_TEST(pings_of_one_tick_leave_in_slices)
+TEST(pings_of_one_tick_leave_in_slices)
 {
     static const struct {
         int64_t at_ms;
@@ -101,10 +100,9 @@ START_TEST(pings_of_one_tick_leave_in_slices)
         slices++;
     }
 }
-END_TEST
 
 /* Whichever 100 ms one looks at. */
-START_TEST(connections_of_any_tick_long_stretch_are_bounded)
+TEST(connections_of_any_tick_long_stretch_are_bounded)
 {
     enum { N = 32 };
     int64_t at_ms[N];
@@ -121,9 +119,8 @@ START_TEST(connections_of_any_tick_long_stretch_are_bounded)
     for (uint32_t i = s.opts.connects_max; i < n; i++)
         ck_assert_int_ge(at_ms[i] - at_ms[i - s.opts.connects_max], TICK_MS);
 }
-END_TEST
 
-START_TEST(a_handshake_has_a_second_however_short_the_node_timeout_is)
+TEST(a_handshake_has_a_second_however_short_the_node_timeout_is)
 {
     struct hs_cmd meet = {
         .type = HS_CMD_MEET, .meet.ip = "127.0.0.1", .meet.port = 7001, .meet.cport = 17001};
@@ -138,10 +135,9 @@ START_TEST(a_handshake_has_a_second_however_short_the_node_timeout_is)
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(s.core->nodes_n, 1);
 }
-END_TEST
 
 /* A master waits before it serves again: the node timeout, within bounds. */
-START_TEST(the_wait_before_serving_again_is_bounded_on_both_sides)
+TEST(the_wait_before_serving_again_is_bounded_on_both_sides)
 {
     static const struct {
         uint32_t timeout_ms;
@@ -178,11 +174,10 @@ START_TEST(the_wait_before_serving_again_is_bounded_on_both_sides)
             solo_fini(&s);
     }
 }
-END_TEST
 
 /* ---- places ---- */
 
-START_TEST(a_hole_in_the_table_is_stepped_over)
+TEST(a_hole_in_the_table_is_stepped_over)
 {
     struct hs_topo *boot = solo_topo(5);
     struct hs_core_conf conf;
@@ -215,9 +210,8 @@ START_TEST(a_hole_in_the_table_is_stepped_over)
     ck_assert_int_eq(command(HS_CMD_RESET, 0), HS_CMD_OK);
     ck_assert_uint_eq(s.core->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(no_more_saves_wait_for_the_disk_than_there_is_room_for)
+TEST(no_more_saves_wait_for_the_disk_than_there_is_room_for)
 {
     uint32_t answered = 0;
 
@@ -234,9 +228,8 @@ START_TEST(no_more_saves_wait_for_the_disk_than_there_is_room_for)
     }
     ck_assert_uint_eq(answered, SAVECONFIGS_MAX);
 }
-END_TEST
 
-START_TEST(of_more_local_addresses_than_a_host_has_no_more_are_learned)
+TEST(of_more_local_addresses_than_a_host_has_no_more_are_learned)
 {
     s.opts.links_max = 128;
     solo_start(&s, solo_topo(1));
@@ -249,9 +242,8 @@ START_TEST(of_more_local_addresses_than_a_host_has_no_more_are_learned)
     }
     ck_assert_uint_eq(s.core->local_ips_n, LOCAL_IPS_MAX);
 }
-END_TEST
 
-START_TEST(of_endless_notes_a_step_keeps_so_many_and_counts_the_rest)
+TEST(of_endless_notes_a_step_keeps_so_many_and_counts_the_rest)
 {
     solo_start(&s, solo_topo(2));
     s.core->out = &s.acts;
@@ -266,11 +258,10 @@ START_TEST(of_endless_notes_a_step_keeps_so_many_and_counts_the_rest)
     }
     ck_assert_uint_eq(counter("notes_dropped"), NOTES_MAX + 10);
 }
-END_TEST
 
 /* ---- tests' own commands ---- */
 
-START_TEST(a_change_of_the_state_is_noted_even_in_a_full_step)
+TEST(a_change_of_the_state_is_noted_even_in_a_full_step)
 {
     solo_start(&s, solo_topo(1));
     s.core->out = &s.acts;
@@ -279,9 +270,8 @@ START_TEST(a_change_of_the_state_is_noted_even_in_a_full_step)
     ck_assert_ptr_nonnull(core_note(s.core, HS_NOTE_STATE_OK, HS_NIL, HS_NIL, 0));
     ck_assert_ptr_null(core_note(s.core, HS_NOTE_RESUMED, HS_NIL, HS_NIL, 0));
 }
-END_TEST
 
-START_TEST(a_filter_drops_all_and_may_close_the_links)
+TEST(a_filter_drops_all_and_may_close_the_links)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -295,9 +285,8 @@ START_TEST(a_filter_drops_all_and_may_close_the_links)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
 }
-END_TEST
 
-START_TEST(either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none)
+TEST(either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_cmd kill = {
@@ -322,11 +311,10 @@ START_TEST(either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none)
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 0);
 }
-END_TEST
 
 /* ---- the blacklist ---- */
 
-START_TEST(what_is_no_longer_forgotten_is_told_nobody)
+TEST(what_is_no_longer_forgotten_is_told_nobody)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -340,9 +328,8 @@ START_TEST(what_is_no_longer_forgotten_is_told_nobody)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).ext_n, with - 1);
 }
-END_TEST
 
-START_TEST(forgetting_again_only_moves_the_end)
+TEST(forgetting_again_only_moves_the_end)
 {
     solo_start(&s, solo_topo(3));
     command(HS_CMD_FORGET, 2);
@@ -352,9 +339,8 @@ START_TEST(forgetting_again_only_moves_the_end)
     s.core->now.mono.ms += 500 * 1000;
     ck_assert(core_blacklisted(s.core, solo_id(2).hex));
 }
-END_TEST
 
-START_TEST(a_full_blacklist_replaces_what_is_over_without_counting_it)
+TEST(a_full_blacklist_replaces_what_is_over_without_counting_it)
 {
     char hex[HS_ID_LEN + 1];
 
@@ -370,29 +356,5 @@ START_TEST(a_full_blacklist_replaces_what_is_over_without_counting_it)
     ck_assert_uint_eq(counter("blacklist_full"), 0);
     ck_assert(core_blacklisted(s.core, solo_id(2).hex));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/tick_bounds");
-    TCase *tc = tcase_create("tick_bounds");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, pings_that_are_due_together_leave_in_several_ticks);
-    tcase_add_test(tc, pings_of_one_tick_leave_in_slices);
-    tcase_add_test(tc, connections_of_any_tick_long_stretch_are_bounded);
-    tcase_add_test(tc, a_handshake_has_a_second_however_short_the_node_timeout_is);
-    tcase_add_test(tc, the_wait_before_serving_again_is_bounded_on_both_sides);
-    tcase_add_test(tc, a_hole_in_the_table_is_stepped_over);
-    tcase_add_test(tc, no_more_saves_wait_for_the_disk_than_there_is_room_for);
-    tcase_add_test(tc, of_more_local_addresses_than_a_host_has_no_more_are_learned);
-    tcase_add_test(tc, of_endless_notes_a_step_keeps_so_many_and_counts_the_rest);
-    tcase_add_test(tc, a_change_of_the_state_is_noted_even_in_a_full_step);
-    tcase_add_test(tc, a_filter_drops_all_and_may_close_the_links);
-    tcase_add_test(tc, either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none);
-    tcase_add_test(tc, what_is_no_longer_forgotten_is_told_nobody);
-    tcase_add_test(tc, forgetting_again_only_moves_the_end);
-    tcase_add_test(tc, a_full_blacklist_replaces_what_is_over_without_counting_it);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -58,7 +58,7 @@ static int64_t half_timeout_ms(void)
 
 /* ---- the pass ---- */
 
-START_TEST(who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause)
+TEST(who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause)
 {
     uint32_t asked_n = 0;
 
@@ -85,11 +85,10 @@ START_TEST(who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause)
     }
     ck_assert_uint_gt(asked_n, PEERS * 15);
 }
-END_TEST
 
 /* Those at the gossip cache's first places are not due yet when the pass comes by; then it
  * meets its bounds, twice in this tick. */
-START_TEST(who_was_passed_before_a_bound_was_met_is_not_forgotten)
+TEST(who_was_passed_before_a_bound_was_met_is_not_forgotten)
 {
     uint16_t first[4];
 
@@ -105,10 +104,9 @@ START_TEST(who_was_passed_before_a_bound_was_met_is_not_forgotten)
     for (uint16_t ix = 1; ix <= PEERS; ix++)
         ck_assert(is_asked(ix));
 }
-END_TEST
 
 /* A PING carries a section, and the first one after a while puts the gossip cache in order. */
-START_TEST(nobody_slips_past_the_pass_while_the_cache_is_put_in_order)
+TEST(nobody_slips_past_the_pass_while_the_cache_is_put_in_order)
 {
     enum { FEW = 6 };
 
@@ -125,10 +123,9 @@ START_TEST(nobody_slips_past_the_pass_while_the_cache_is_put_in_order)
     for (uint16_t ix = 1; ix <= FEW; ix++)
         ck_assert(is_asked(ix));
 }
-END_TEST
 
 /* Each wake-up of an idle node costs more than what it does then. */
-START_TEST(who_has_answered_is_not_looked_at_again)
+TEST(who_has_answered_is_not_looked_at_again)
 {
     start(1);
     while (!is_asked(1))
@@ -137,14 +134,13 @@ START_TEST(who_has_answered_is_not_looked_at_again)
     answer(1);
     ck_assert_uint_eq(s.core->wheel.places[1].slot, NIL16);
 }
-END_TEST
 
 /* ---- the wall clock ---- */
 
 static const int64_t jumps_ms[] = {3600000, -3600000, 150, -150, 1500, -1500, 0};
 enum { JUMPS = sizeof(jumps_ms) / sizeof(jumps_ms[0]) };
 
-START_TEST(what_is_told_of_answers_follows_the_wall_clock)
+TEST(what_is_told_of_answers_follows_the_wall_clock, .loops = JUMPS)
 {
     struct hs_hdr h = solo_hdr(3);
 
@@ -161,10 +157,9 @@ START_TEST(what_is_told_of_answers_follows_the_wall_clock)
         ck_assert_int_eq(hs_get32(g + HS_G_PONG_RECEIVED), wall_ms / 1000);
     }
 }
-END_TEST
 
 /* A host without a battery starts there. Nobody answered before, or in a future. */
-START_TEST(a_clock_put_back_to_1970_makes_no_answers_up)
+TEST(a_clock_put_back_to_1970_makes_no_answers_up)
 {
     struct hs_hdr h = solo_hdr(3);
 
@@ -180,10 +175,9 @@ START_TEST(a_clock_put_back_to_1970_makes_no_answers_up)
     for (uint16_t i = 0; i < v.gossip_n; i++)
         ck_assert_uint_eq(hs_get32(hs_view_gossip(&v, i) + HS_G_PONG_RECEIVED), 0);
 }
-END_TEST
 
 /* Of node 2 another one has heard, later than we have: in whole seconds. */
-START_TEST(a_jump_of_the_wall_clock_neither_loses_nor_hurries_a_ping)
+TEST(a_jump_of_the_wall_clock_neither_loses_nor_hurries_a_ping, .loops = JUMPS)
 {
     struct hs_hdr h = solo_hdr(3);
     struct hs_gossip g = {
@@ -207,10 +201,9 @@ START_TEST(a_jump_of_the_wall_clock_neither_loses_nor_hurries_a_ping)
     }
     ck_assert(is_asked(1) && is_asked(2));
 }
-END_TEST
 
 /* Nobody answers; who is still to be dialed has not been asked yet. */
-START_TEST(whom_we_had_no_time_to_connect_to_is_not_suspected)
+TEST(whom_we_had_no_time_to_connect_to_is_not_suspected)
 {
     enum { N = 32 };
     uint32_t waiting = N - 1, suspects = 0;
@@ -232,10 +225,9 @@ START_TEST(whom_we_had_no_time_to_connect_to_is_not_suspected)
     ck_assert_uint_gt(suspects, 0); /* the first were dialed a node timeout ago */
     ck_assert_uint_lt(suspects, N - 1);
 }
-END_TEST
 
 /* The connection is new, so neither its end nor a suspicion is near. */
-START_TEST(a_first_answer_does_not_put_the_next_ping_off)
+TEST(a_first_answer_does_not_put_the_next_ping_off)
 {
     struct hs_hdr h = solo_hdr(1);
     int64_t waited_ms = 0;
@@ -250,23 +242,5 @@ START_TEST(a_first_answer_does_not_put_the_next_ping_off)
     } while (solo_sent(&s, HS_MSG_PING) == 0 && waited_ms < 2 * s.conf.node_timeout_ms);
     ck_assert_int_le(waited_ms, s.conf.node_timeout_ms / 2 + 2 * TICK_MS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/tick_pass");
-    TCase *tc = tcase_create("tick_pass");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause);
-    tcase_add_test(tc, who_was_passed_before_a_bound_was_met_is_not_forgotten);
-    tcase_add_test(tc, nobody_slips_past_the_pass_while_the_cache_is_put_in_order);
-    tcase_add_test(tc, who_has_answered_is_not_looked_at_again);
-    tcase_add_loop_test(tc, what_is_told_of_answers_follows_the_wall_clock, 0, JUMPS);
-    tcase_add_test(tc, a_clock_put_back_to_1970_makes_no_answers_up);
-    tcase_add_loop_test(tc, a_jump_of_the_wall_clock_neither_loses_nor_hurries_a_ping, 0, JUMPS);
-    tcase_add_test(tc, whom_we_had_no_time_to_connect_to_is_not_suspected);
-    tcase_add_test(tc, a_first_answer_does_not_put_the_next_ping_off);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -56,7 +56,7 @@ static void fail_and_return(void)
     world_run(&w, 4 * TIMEOUT_MS);
 }
 
-START_TEST(a_crash_is_a_verdict_after_the_restart_timeout)
+TEST(a_crash_is_a_verdict_after_the_restart_timeout)
 {
     world_kill(&w, VICTIM);
     world_run(&w, 900);
@@ -69,9 +69,8 @@ START_TEST(a_crash_is_a_verdict_after_the_restart_timeout)
     ck_assert_uint_gt(hs_core_accusers(c, &c->hot[index_of(0, VICTIM)].id, c->now, &first, 1), 0);
     ck_assert_int_le(c->now.wall.ms - first.since_ms, 400);
 }
-END_TEST
 
-START_TEST(a_cut_off_node_accuses_nobody_and_keeps_its_members)
+TEST(a_cut_off_node_accuses_nobody_and_keeps_its_members)
 {
     w.node[VICTIM].deaf = true;
     world_run(&w, 5 * TIMEOUT_MS);
@@ -85,9 +84,8 @@ START_TEST(a_cut_off_node_accuses_nobody_and_keeps_its_members)
         ck_assert_int_eq(state_of(VICTIM, i), MEMBER_ALIVE);
     }
 }
-END_TEST
 
-START_TEST(the_second_failure_starts_a_hold_that_all_nodes_show)
+TEST(the_second_failure_starts_a_hold_that_all_nodes_show)
 {
     fail_and_return();
     all_see_victim_as(MEMBER_ALIVE);
@@ -101,9 +99,8 @@ START_TEST(the_second_failure_starts_a_hold_that_all_nodes_show)
     world_run(&w, HOLD_MS);
     all_see_victim_as(MEMBER_ALIVE);
 }
-END_TEST
 
-START_TEST(restarts_cause_no_hold)
+TEST(restarts_cause_no_hold)
 {
     for (int k = 0; k < 3; k++) {
         world_kill(&w, VICTIM);
@@ -115,16 +112,14 @@ START_TEST(restarts_cause_no_hold)
         all_see_victim_as(MEMBER_ALIVE);
     }
 }
-END_TEST
 
-START_TEST(a_hold_of_zero_is_off)
+TEST(a_hold_of_zero_is_off)
 {
     w.node[VICTIM].core->conf.hold_down_ms = 0;
     fail_and_return();
     fail_and_return();
     all_see_victim_as(MEMBER_ALIVE);
 }
-END_TEST
 
 static const char *address_after(struct hs_cmd cmd)
 {
@@ -138,14 +133,13 @@ static const char *address_after(struct hs_cmd cmd)
     return seen.ip;
 }
 
-START_TEST(an_address_spreads_without_a_disk_and_never_returns_to_loopback)
+TEST(an_address_spreads_without_a_disk_and_never_returns_to_loopback)
 {
     w.node[VICTIM].disk_stuck = true;
     ck_assert_str_eq(address_after((struct hs_cmd){.address.ip = "10.0.0.7"}), "10.0.0.7");
     ck_assert_str_eq(address_after((struct hs_cmd){.address.ip = "127.0.0.1"}), "10.0.0.7");
     ck_assert_str_eq(address_after((struct hs_cmd){.address.ip = "10.0.0.8"}), "10.0.0.8");
 }
-END_TEST
 
 static uint64_t total(int counter)
 {
@@ -174,7 +168,7 @@ static const struct hs_core *start_joiner(void)
     return w.node[i].core;
 }
 
-START_TEST(a_join_spreads_one_record_and_equal_tables_need_no_summary)
+TEST(a_join_spreads_one_record_and_equal_tables_need_no_summary)
 {
     uint64_t records_n = total(COUNT_mesh_records);
 
@@ -187,10 +181,9 @@ START_TEST(a_join_spreads_one_record_and_equal_tables_need_no_summary)
     ck_assert_uint_eq(total(COUNT_mesh_records) - records_n, 2 * N);
     ck_assert_uint_eq(total(COUNT_mesh_summaries), summaries_n);
 }
-END_TEST
 
 /* The joiner's first record of that member is the final record. */
-START_TEST(a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left)
+TEST(a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left)
 {
     world_command(&w, VICTIM, (struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
     world_run(&w, TIMEOUT_MS);
@@ -206,9 +199,8 @@ START_TEST(a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left)
                          3 * TIMEOUT_MS);
     }
 }
-END_TEST
 
-START_TEST(a_joiner_pauses_after_an_overloaded_seed_has_shed_it)
+TEST(a_joiner_pauses_after_an_overloaded_seed_has_shed_it)
 {
     w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = 5000;
     const struct hs_core *joiner = start_joiner();
@@ -219,9 +211,8 @@ START_TEST(a_joiner_pauses_after_an_overloaded_seed_has_shed_it)
     world_run(&w, 45000);
     ck_assert_int_eq(joiner->own.life, HS_LIFE_MEMBER);
 }
-END_TEST
 
-START_TEST(a_hanging_seed_causes_no_pause)
+TEST(a_hanging_seed_causes_no_pause)
 {
     w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = HS_HANDSHAKE_PEER_MS;
     const struct hs_core *joiner = start_joiner();
@@ -231,24 +222,5 @@ START_TEST(a_hanging_seed_causes_no_pause)
     world_run(&w, HS_HANDSHAKE_PEER_MS);
     ck_assert_int_eq(joiner->own.life, HS_LIFE_MEMBER);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core_fleet");
-    TCase *t = tcase_create("all");
-    tcase_set_timeout(t, 60);
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, a_crash_is_a_verdict_after_the_restart_timeout);
-    tcase_add_test(t, a_cut_off_node_accuses_nobody_and_keeps_its_members);
-    tcase_add_test(t, the_second_failure_starts_a_hold_that_all_nodes_show);
-    tcase_add_test(t, restarts_cause_no_hold);
-    tcase_add_test(t, a_hold_of_zero_is_off);
-    tcase_add_test(t, an_address_spreads_without_a_disk_and_never_returns_to_loopback);
-    tcase_add_test(t, a_join_spreads_one_record_and_equal_tables_need_no_summary);
-    tcase_add_test(t, a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left);
-    tcase_add_test(t, a_joiner_pauses_after_an_overloaded_seed_has_shed_it);
-    tcase_add_test(t, a_hanging_seed_causes_no_pause);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down, .timeout_s = 60);

@@ -18,7 +18,7 @@ static void leave_and_be_released(bool is_stopping)
     ASSERT_AFTER(LINGER_MS, view()->life == HS_LIFE_LEFT);
 }
 
-START_TEST(a_released_member_drops_its_members_unless_its_process_is_stopping)
+TEST(a_released_member_drops_its_members_unless_its_process_is_stopping, .loops = 2)
 {
     bool is_stopping = _i == 1;
 
@@ -30,9 +30,8 @@ START_TEST(a_released_member_drops_its_members_unless_its_process_is_stopping)
     ck_assert_int_eq(view()->has_list, is_stopping);
     ck_assert_int_eq(hs_core_is_leaving(s.core), is_stopping);
 }
-END_TEST
 
-START_TEST(a_second_leave_neither_extends_the_wait_nor_cancels_a_stop)
+TEST(a_second_leave_neither_extends_the_wait_nor_cancels_a_stop)
 {
     start_with(1);
     leave(true);
@@ -44,9 +43,8 @@ START_TEST(a_second_leave_neither_extends_the_wait_nor_cancels_a_stop)
     ck_assert_int_eq(view()->life, HS_LIFE_LEFT);
     ck_assert(is_listed(1));
 }
-END_TEST
 
-START_TEST(a_member_waits_two_seconds_for_a_neighbour_to_take_its_messages)
+TEST(a_member_waits_two_seconds_for_a_neighbour_to_take_its_messages)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
 
@@ -60,9 +58,8 @@ START_TEST(a_member_waits_two_seconds_for_a_neighbour_to_take_its_messages)
     ck_assert(!peers[SELF].life.has_left);
     ASSERT_AFTER(DRAIN_MS - FLUSH_MS, peers[SELF].life.has_left);
 }
-END_TEST
 
-START_TEST(a_member_without_living_peers_leaves_at_once_and_saves_no_placeholder)
+TEST(a_member_without_living_peers_leaves_at_once_and_saves_no_placeholder)
 {
     silence(2, 2);
     start_with(0);
@@ -72,9 +69,8 @@ START_TEST(a_member_without_living_peers_leaves_at_once_and_saves_no_placeholder
     ck_assert_int_eq(view()->life, HS_LIFE_LEFT);
     ck_assert_uint_eq(saved()->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(a_member_that_has_left_awaits_only_the_contacts_that_were_alive)
+TEST(a_member_that_has_left_awaits_only_the_contacts_that_were_alive)
 {
     start_with(1);
     failed_record_arrives(2, 0);
@@ -85,11 +81,10 @@ START_TEST(a_member_that_has_left_awaits_only_the_contacts_that_were_alive)
     ck_assert_uint_eq(t->nodes[hs_topo_find(t, &peers[1].id)].flags & HS_NODE_FAIL, 0);
     ck_assert_uint_ne(t->nodes[hs_topo_find(t, &peers[2].id)].flags & HS_NODE_FAIL, 0);
 }
-END_TEST
 
 enum { MERE_SUSPICION, EARLIER_RECORD, RECORD_NOT_WRITTEN, SENDER_HAS_LEFT, NON_RELEASES };
 
-START_TEST(only_a_verdict_on_the_final_record_from_a_staying_member_releases)
+TEST(only_a_verdict_on_the_final_record_from_a_staying_member_releases, .loops = NON_RELEASES)
 {
     start_with(2);
     leave(false);
@@ -106,9 +101,8 @@ START_TEST(only_a_verdict_on_the_final_record_from_a_staying_member_releases)
     run(BEAT_MS);
     ck_assert_int_eq(view()->life, HS_LIFE_LEAVING);
 }
-END_TEST
 
-START_TEST(a_leaving_member_admits_no_joiner)
+TEST(a_leaving_member_admits_no_joiner)
 {
     start_with(1);
     leave(false);
@@ -116,13 +110,12 @@ START_TEST(a_leaving_member_admits_no_joiner)
     ck_assert_uint_ne(peers[2].got_abilities & HS_NAMED_LEFT, 0);
     ck_assert(!is_listed(2));
 }
-END_TEST
 
 static const struct {
     bool is_stopping, is_automatic, returns;
 } meets[] = {{.returns = true}, {.is_automatic = true}, {.is_stopping = true}};
 
-START_TEST(only_an_operator_brings_back_a_member_whose_process_is_not_stopping)
+TEST(only_an_operator_brings_back_a_member_whose_process_is_not_stopping, .loops = ROWS(meets))
 {
     start_with(1);
     leave_and_be_released(meets[_i].is_stopping);
@@ -132,9 +125,8 @@ START_TEST(only_an_operator_brings_back_a_member_whose_process_is_not_stopping)
     ck_assert_int_eq(peers[2].dials_n > 0, meets[_i].returns);
     ck_assert_int_eq(peers[SELF].life.has_left, !meets[_i].returns);
 }
-END_TEST
 
-START_TEST(a_stopping_process_answers_a_meet_without_returning)
+TEST(a_stopping_process_answers_a_meet_without_returning)
 {
     start_with(1);
     leave_and_be_released(true);
@@ -142,9 +134,8 @@ START_TEST(a_stopping_process_answers_a_meet_without_returning)
     ck_assert_uint_ne(peers[2].got_abilities & HS_NAMED_LEFT, 0);
     ck_assert_int_eq(view()->life, HS_LIFE_LEFT);
 }
-END_TEST
 
-START_TEST(a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet)
+TEST(a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet)
 {
     start_with(2);
     command((struct hs_cmd){.type = HS_CMD_RESET});
@@ -155,11 +146,10 @@ START_TEST(a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet)
     ck_assert(!view()->has_list);
     ck_assert_uint_eq(saved()->nodes_n, 1);
 }
-END_TEST
 
 enum sequel { IS_RELEASED, IS_IGNORED, LOSES_ITS_LINKS, IS_RESET_AGAIN, SEQUELS };
 
-START_TEST(a_reset_announces_a_leave_and_replies_once_whatever_follows)
+TEST(a_reset_announces_a_leave_and_replies_once_whatever_follows, .loops = 2 * SEQUELS)
 {
     enum sequel sequel = (enum sequel)(_i % SEQUELS);
     bool stops = _i >= SEQUELS;
@@ -187,9 +177,8 @@ START_TEST(a_reset_announces_a_leave_and_replies_once_whatever_follows)
     ck_assert_uint_eq(script.replies[HS_CMD_OK], 1U + stops + (sequel == IS_RESET_AGAIN));
     ck_assert_int_eq(view()->life, HS_LIFE_LEFT);
 }
-END_TEST
 
-START_TEST(a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s)
+TEST(a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s, .loops = 2)
 {
     s.conf.node_timeout_ms = _i == 0 ? 3000 : 6000;
     start_with(1);
@@ -197,9 +186,8 @@ START_TEST(a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s)
     ck_assert_int_eq(published()->life, HS_LIFE_LEAVING);
     ASSERT_AFTER(_i == 0 ? 6000 : 10000, published()->life == HS_LIFE_LEFT);
 }
-END_TEST
 
-START_TEST(a_member_that_has_left_keeps_no_published_message)
+TEST(a_member_that_has_left_keeps_no_published_message)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
 
@@ -211,9 +199,8 @@ START_TEST(a_member_that_has_left_keeps_no_published_message)
     RUN_UNTIL(view()->life == HS_LIFE_LEFT);
     ck_assert_uint_eq(s.core->mesh.tree->streams_n, 0);
 }
-END_TEST
 
-START_TEST(a_member_whose_only_neighbour_is_down_joins_again_with_the_same_record)
+TEST(a_member_whose_only_neighbour_is_down_joins_again_with_the_same_record)
 {
     start_calm(1);
     uint64_t version = peers[SELF].version;
@@ -223,33 +210,5 @@ START_TEST(a_member_whose_only_neighbour_is_down_joins_again_with_the_same_recor
     run(FLUSH_MS);
     ck_assert_uint_eq(peers[SELF].version, version);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_fleet_leave");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_released_member_drops_its_members_unless_its_process_is_stopping, 0,
-                        2);
-    tcase_add_test(t, a_second_leave_neither_extends_the_wait_nor_cancels_a_stop);
-    tcase_add_test(t, a_member_waits_two_seconds_for_a_neighbour_to_take_its_messages);
-    tcase_add_test(t, a_member_without_living_peers_leaves_at_once_and_saves_no_placeholder);
-    tcase_add_test(t, a_member_that_has_left_awaits_only_the_contacts_that_were_alive);
-    tcase_add_loop_test(t, only_a_verdict_on_the_final_record_from_a_staying_member_releases, 0,
-                        NON_RELEASES);
-    tcase_add_test(t, a_leaving_member_admits_no_joiner);
-    tcase_add_loop_test(t, only_an_operator_brings_back_a_member_whose_process_is_not_stopping, 0,
-                        sizeof(meets) / sizeof(meets[0]));
-    tcase_add_test(t, a_stopping_process_answers_a_meet_without_returning);
-    tcase_add_loop_test(t, a_reset_announces_a_leave_and_replies_once_whatever_follows, 0,
-                        2 * SEQUELS);
-    tcase_add_test(t, a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet);
-    tcase_add_loop_test(t, a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s, 0,
-                        2);
-    tcase_add_test(t, a_member_that_has_left_keeps_no_published_message);
-    tcase_add_test(t, a_member_whose_only_neighbour_is_down_joins_again_with_the_same_record);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

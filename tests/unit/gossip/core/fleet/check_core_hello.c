@@ -20,7 +20,8 @@ static const struct {
              {3, 16, HS_FLEET_REFERRAL, 0},
              {3, 17, HS_FLEET_REFERRAL, 3}};
 
-START_TEST(a_member_with_12_neighbours_or_17_joiners_refers_a_joiner_to_three_members)
+TEST(a_member_with_12_neighbours_or_17_joiners_refers_a_joiner_to_three_members,
+     .loops = ROWS(loads))
 {
     bool refers = loads[_i].referrals_n > 0;
 
@@ -40,9 +41,8 @@ START_TEST(a_member_with_12_neighbours_or_17_joiners_refers_a_joiner_to_three_me
         ck_assert_uint_eq(hs_get16(hs_view_gossip(&pong, k) + HS_G_CPORT), CPORT + i);
     }
 }
-END_TEST
 
-START_TEST(a_member_that_suspects_everybody_gives_up_the_search_for_referrals_after_12_draws)
+TEST(a_member_that_suspects_everybody_gives_up_the_search_for_referrals_after_12_draws)
 {
     start_with(12);
     suspect(1, 12);
@@ -54,9 +54,8 @@ START_TEST(a_member_that_suspects_everybody_gives_up_the_search_for_referrals_af
         hs_prng_next(&dice);
     ck_assert_mem_eq(&dice, &s.core->prng, sizeof(dice));
 }
-END_TEST
 
-START_TEST(a_stranger_hears_that_it_is_unlisted_only_one_timeout_after_this_node_has_joined)
+TEST(a_stranger_hears_that_it_is_unlisted_only_one_timeout_after_this_node_has_joined)
 {
     start_with(1);
     run(TIMEOUT_MS - FLUSH_MS - 1);
@@ -68,11 +67,10 @@ START_TEST(a_stranger_hears_that_it_is_unlisted_only_one_timeout_after_this_node
     pong_for(1);
     ck_assert_uint_eq(extra_abilities(1), 0);
 }
-END_TEST
 
 enum { SEED_OF_JOINER, SEED_OF_MEMBER, CONTACT, MEMBER, TARGETS };
 
-START_TEST(only_the_seed_of_a_joiner_is_asked_for_referrals)
+TEST(only_the_seed_of_a_joiner_is_asked_for_referrals, .loops = TARGETS)
 {
     uint32_t target = _i == CONTACT ? 1 : SEED;
 
@@ -91,9 +89,8 @@ START_TEST(only_the_seed_of_a_joiner_is_asked_for_referrals)
                       HS_FLEET_MEMBER | (_i == SEED_OF_JOINER ? HS_FLEET_REFERRAL : 0));
     ck_assert_uint_eq(extra_abilities(target), 0);
 }
-END_TEST
 
-START_TEST(a_referral_is_dialled_before_the_next_seed_and_becomes_the_successor_on_the_last_ring)
+TEST(a_referral_is_dialled_before_the_next_seed_and_becomes_the_successor_on_the_last_ring)
 {
     const struct hs_gossip gossip[] = {{.ip = "10.0.0.7", .port = 7001, .cport = CPORT + 1},
                                        {.ip = "10.0.0.8", .port = 7002, .cport = CPORT + 2}};
@@ -119,9 +116,8 @@ START_TEST(a_referral_is_dialled_before_the_next_seed_and_becomes_the_successor_
     ck_assert_uint_eq(view()->nodes_n, 2);
     ck_assert_uint_eq(successor(2), 1);
 }
-END_TEST
 
-START_TEST(a_trusted_member_that_answers_at_a_seeds_address_keeps_its_link)
+TEST(a_trusted_member_that_answers_at_a_seeds_address_keeps_its_link)
 {
     peers[SEED].id = peers[1].id;
     start_with(1);
@@ -131,9 +127,8 @@ START_TEST(a_trusted_member_that_answers_at_a_seeds_address_keeps_its_link)
     ck_assert_uint_eq(view()->nodes_n, 2);
     ck_assert_uint_eq(view()->seeds.failures_n, 0);
 }
-END_TEST
 
-START_TEST(the_link_to_a_seed_replaces_the_pending_dial_of_the_suspect_that_answers_there)
+TEST(the_link_to_a_seed_replaces_the_pending_dial_of_the_suspect_that_answers_there)
 {
     silence(2, SEED);
     peers[SEED].id = peers[2].id;
@@ -147,9 +142,8 @@ START_TEST(the_link_to_a_seed_replaces_the_pending_dial_of_the_suspect_that_answ
     ck_assert(is_up(peers[SEED].out));
     ck_assert_uint_eq(peers[SEED].asks_n, 1);
 }
-END_TEST
 
-START_TEST(a_seed_has_one_timeout_after_its_reply_to_send_its_record)
+TEST(a_seed_has_one_timeout_after_its_reply_to_send_its_record)
 {
     silence(SEED, SEED);
     start_with(0);
@@ -159,9 +153,9 @@ START_TEST(a_seed_has_one_timeout_after_its_reply_to_send_its_record)
     hello(peers[SEED].out, HS_MSG_PONG);
     ASSERT_AFTER(3000, !is_up(peers[SEED].out));
 }
-END_TEST
 
-START_TEST(the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_has_just_booted)
+TEST(the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_has_just_booted,
+     .loops = 2)
 {
     s.now.mono.ms = 1000;
     peers[1].abilities = peers[2].abilities = 0;
@@ -175,9 +169,8 @@ START_TEST(the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_
     hello(accepts(2), HS_MSG_PONG);
     ck_assert_int_eq(peers[2].got_items[HS_ITEM_MEMBER], _i);
 }
-END_TEST
 
-START_TEST(a_seed_that_has_answered_just_before_the_hold_time_ends_gets_15_seconds_from_the_start)
+TEST(a_seed_that_has_answered_just_before_the_hold_time_ends_gets_15_seconds_from_the_start)
 {
     s.conf.has_seeds = true;
     s.conf.keep_ms = 5000;
@@ -188,9 +181,8 @@ START_TEST(a_seed_that_has_answered_just_before_the_hold_time_ends_gets_15_secon
     hello(accepts(SEED), HS_MSG_PONG);
     ASSERT_AFTER(11000, view()->has_list);
 }
-END_TEST
 
-START_TEST(an_unlisted_joiner_replaces_a_record_that_is_older_than_4_timeouts)
+TEST(an_unlisted_joiner_replaces_a_record_that_is_older_than_4_timeouts, .loops = 2)
 {
     strcpy(s.conf.announce_ip, "10.0.0.1");
     silence(SEED, SEED);
@@ -204,35 +196,5 @@ START_TEST(an_unlisted_joiner_replaces_a_record_that_is_older_than_4_timeouts)
     run(0);
     ck_assert_uint_eq(COUNTER(mesh_records_written) - written_n, _i == 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_hello");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t,
-                        a_member_with_12_neighbours_or_17_joiners_refers_a_joiner_to_three_members,
-                        0, ROWS(loads));
-    tcase_add_test(
-        t, a_member_that_suspects_everybody_gives_up_the_search_for_referrals_after_12_draws);
-    tcase_add_test(
-        t, a_stranger_hears_that_it_is_unlisted_only_one_timeout_after_this_node_has_joined);
-    tcase_add_loop_test(t, only_the_seed_of_a_joiner_is_asked_for_referrals, 0, TARGETS);
-    tcase_add_test(
-        t, a_referral_is_dialled_before_the_next_seed_and_becomes_the_successor_on_the_last_ring);
-    tcase_add_test(t, a_trusted_member_that_answers_at_a_seeds_address_keeps_its_link);
-    tcase_add_test(t,
-                   the_link_to_a_seed_replaces_the_pending_dial_of_the_suspect_that_answers_there);
-    tcase_add_test(t, a_seed_has_one_timeout_after_its_reply_to_send_its_record);
-    tcase_add_loop_test(
-        t, the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_has_just_booted, 0,
-        2);
-    tcase_add_test(
-        t, a_seed_that_has_answered_just_before_the_hold_time_ends_gets_15_seconds_from_the_start);
-    tcase_add_loop_test(t, an_unlisted_joiner_replaces_a_record_that_is_older_than_4_timeouts, 0,
-                        2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

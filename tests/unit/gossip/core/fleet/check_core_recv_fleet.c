@@ -14,7 +14,7 @@ static struct hs_link reconnect(uint32_t i)
 
 enum { SAME_PROCESS, RESTARTED, SUSPECT, UNLISTERS };
 
-START_TEST(a_node_starts_over_if_a_trusted_process_that_listed_it_no_longer_does)
+TEST(a_node_starts_over_if_a_trusted_process_that_listed_it_no_longer_does, .loops = UNLISTERS)
 {
     start_with(3);
     struct hs_link l = reconnect(2);
@@ -34,9 +34,8 @@ START_TEST(a_node_starts_over_if_a_trusted_process_that_listed_it_no_longer_does
     ck_assert(!view()->was_removed);
     ck_assert_uint_gt(peers[SELF].version, version);
 }
-END_TEST
 
-START_TEST(an_unsolicited_pong_does_not_unlist_this_node)
+TEST(an_unsolicited_pong_does_not_unlist_this_node)
 {
     start_with(1);
     run(4 * BEAT_MS);
@@ -45,13 +44,13 @@ START_TEST(an_unsolicited_pong_does_not_unlist_this_node)
     ck_assert(is_listed(1));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
 }
-END_TEST
 
 static const struct {
     bool is_suspect, is_unlisted;
 } old_members[] = {{false, false}, {true, false}, {false, true}};
 
-START_TEST(a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this_node)
+TEST(a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this_node,
+     .loops = ROWS(old_members))
 {
     peers[2].fleet = 0;
     silence(2, 2);
@@ -68,7 +67,6 @@ START_TEST(a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this
     ck_assert_uint_eq(peers[2].asks_n, 1);
     ck_assert_uint_eq(extra_abilities(2), _i == 0 ? 0 : HS_NAMED_AUTOMATIC);
 }
-END_TEST
 
 /* ---- clones ---- */
 
@@ -89,7 +87,7 @@ static bool has_new_id(void)
 
 enum { LIVING, HAS_LEFT, IS_SUSPECT, NEVER_EXPIRES, OWN_PROCESS, WE_LEAVE, RIVALS };
 
-START_TEST(a_young_process_yields_its_id_only_to_a_living_fleet_member)
+TEST(a_young_process_yields_its_id_only_to_a_living_fleet_member, .loops = RIVALS)
 {
     start_with(1);
     uint32_t own_process = peers[SELF].life.process;
@@ -109,9 +107,8 @@ START_TEST(a_young_process_yields_its_id_only_to_a_living_fleet_member)
     /* A record of its own process, with another address, comes from a clone of its memory. */
     ck_assert_int_eq(has_new_id(), _i == LIVING || _i == OWN_PROCESS);
 }
-END_TEST
 
-START_TEST(an_old_process_outbids_a_rival_once_and_then_yields)
+TEST(an_old_process_outbids_a_rival_once_and_then_yields)
 {
     start_with(1);
     run(2 * TIMEOUT_MS);
@@ -127,9 +124,8 @@ START_TEST(an_old_process_outbids_a_rival_once_and_then_yields)
     record_arrives(SELF);
     ck_assert(has_new_id());
 }
-END_TEST
 
-START_TEST(an_older_record_of_another_process_is_no_clone)
+TEST(an_older_record_of_another_process_is_no_clone)
 {
     start_with(1);
     peers[SELF].life.process = RIVAL;
@@ -137,9 +133,8 @@ START_TEST(an_older_record_of_another_process_is_no_clone)
     record_arrives(SELF);
     ck_assert(!has_new_id());
 }
-END_TEST
 
-START_TEST(two_records_of_a_rival_in_one_frame_cost_one_id)
+TEST(two_records_of_a_rival_in_one_frame_cost_one_id)
 {
     start_with(1);
     write_rival_record();
@@ -149,9 +144,8 @@ START_TEST(two_records_of_a_rival_in_one_frame_cost_one_id)
     record_arrives(SELF);
     ck_assert(has_new_id());
 }
-END_TEST
 
-START_TEST(two_different_records_with_one_version_make_the_member_suspect)
+TEST(two_different_records_with_one_version_make_the_member_suspect)
 {
     start_with(2);
     peers[2].services = "web 80 0\n";
@@ -160,9 +154,8 @@ START_TEST(two_different_records_with_one_version_make_the_member_suspect)
     ck_assert_int_eq(peers[2].told_status, HS_MESH_SUSPECT);
     ck_assert_str_eq(hs_topo_services(shown(2)), "");
 }
-END_TEST
 
-START_TEST(a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process)
+TEST(a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process, .loops = 2)
 {
     enum { SEED = 2 };
     bool is_other_process = _i == 1;
@@ -175,9 +168,8 @@ START_TEST(a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process)
     ck_assert(!is_up(peers[SEED].out));
     ck_assert_int_eq(has_new_id(), is_other_process);
 }
-END_TEST
 
-START_TEST(a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once)
+TEST(a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once)
 {
     start_with(0);
     struct hs_link stranger = connects(2);
@@ -197,9 +189,8 @@ START_TEST(a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once)
     ck_assert_mem_eq(solo_msg(&s, HS_MSG_PONG, 0).frame + HS_OFF_SENDER, &snapshot->nodes[0].id,
                      HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(an_old_process_outbids_a_rival_record_with_its_own_version)
+TEST(an_old_process_outbids_a_rival_record_with_its_own_version)
 {
     start_calm(1);
     uint64_t version = peers[SELF].version;
@@ -209,7 +200,6 @@ START_TEST(an_old_process_outbids_a_rival_record_with_its_own_version)
     run(FLUSH_MS);
     ck_assert_uint_gt(peers[SELF].version, version);
 }
-END_TEST
 
 /* ---- refutations ---- */
 
@@ -218,7 +208,8 @@ static const struct {
     int64_t calm_ms, wait_ms;
 } refutations[] = {{5000, 5999, 1000}, {5000, 6000, 0}, {0, 1000, 0}};
 
-START_TEST(for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verdict)
+TEST(for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verdict,
+     .loops = ROWS(refutations))
 {
     s.conf.hold_down_ms = refutations[_i].hold_down_ms;
     start_with(3);
@@ -231,20 +222,18 @@ START_TEST(for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verd
     status_arrives(SELF, HS_MESH_SUSPECT); /* a repetition does not extend the wait */
     ASSERT_AFTER(refutations[_i].wait_ms / 100 * 99, peers[SELF].version > version);
 }
-END_TEST
 
 /* ---- relayed records ---- */
 
-START_TEST(a_member_without_any_version_is_not_added)
+TEST(a_member_without_any_version_is_not_added, .loops = 2)
 {
     start_with(1);
     peers[2].version = (uint64_t)_i;
     record_arrives(2);
     ck_assert_int_eq(is_listed(2), _i == 1);
 }
-END_TEST
 
-START_TEST(the_lowest_hash_of_a_name_is_a_name_like_any_other)
+TEST(the_lowest_hash_of_a_name_is_a_name_like_any_other)
 {
     s.conf.cluster_name = peers[1].life.cluster_name = peers[2].life.cluster_name = 1;
     s.conf.admits_unnamed = true;
@@ -254,9 +243,8 @@ START_TEST(the_lowest_hash_of_a_name_is_a_name_like_any_other)
     record_arrives(3);
     ck_assert(!is_listed(2) && !is_listed(3));
 }
-END_TEST
 
-START_TEST(a_verdict_that_a_record_has_overtaken_is_repeated_to_a_new_neighbour_for_a_timeout)
+TEST(a_verdict_that_a_record_has_overtaken_is_repeated_to_a_new_neighbour_for_a_timeout, .loops = 2)
 {
     bool is_late = _i == 1;
 
@@ -275,35 +263,5 @@ START_TEST(a_verdict_that_a_record_has_overtaken_is_repeated_to_a_new_neighbour_
     mesh_frame(peers[9].in, 0);
     ck_assert_int_eq(peers[9].told_status, HS_MESH_ALIVE);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_recv_fleet");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_node_starts_over_if_a_trusted_process_that_listed_it_no_longer_does, 0,
-                        UNLISTERS);
-    tcase_add_test(t, an_unsolicited_pong_does_not_unlist_this_node);
-    tcase_add_loop_test(t,
-                        a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this_node,
-                        0, sizeof(old_members) / sizeof(old_members[0]));
-    tcase_add_loop_test(t, a_young_process_yields_its_id_only_to_a_living_fleet_member, 0, RIVALS);
-    tcase_add_test(t, an_old_process_outbids_a_rival_once_and_then_yields);
-    tcase_add_test(t, an_older_record_of_another_process_is_no_clone);
-    tcase_add_test(t, two_records_of_a_rival_in_one_frame_cost_one_id);
-    tcase_add_test(t, two_different_records_with_one_version_make_the_member_suspect);
-    tcase_add_loop_test(t, a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process, 0, 2);
-    tcase_add_test(t, a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once);
-    tcase_add_test(t, an_old_process_outbids_a_rival_record_with_its_own_version);
-    tcase_add_loop_test(t, for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verdict,
-                        0, ROWS(refutations));
-    tcase_add_loop_test(t, a_member_without_any_version_is_not_added, 0, 2);
-    tcase_add_test(t, the_lowest_hash_of_a_name_is_a_name_like_any_other);
-    tcase_add_loop_test(
-        t, a_verdict_that_a_record_has_overtaken_is_repeated_to_a_new_neighbour_for_a_timeout, 0,
-        2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -25,14 +25,13 @@ static const struct {
              {750, 1500, HS_LOAD_SLOW},
              {751, 1500, HS_LOAD_STALLED}};
 
-START_TEST(one_wait_decides_the_state_and_the_slack_of_the_trees)
+TEST(one_wait_decides_the_state_and_the_slack_of_the_trees, .loops = ROWS(waits))
 {
     ck_assert_int_eq(state_after_wait(waits[_i].late_ms), waits[_i].state);
     ck_assert_int_eq(tree_slack_ms(s.core), waits[_i].slack_ms);
 }
-END_TEST
 
-START_TEST(a_stalled_node_becomes_slow_and_then_normal)
+TEST(a_stalled_node_becomes_slow_and_then_normal)
 {
     ck_assert_int_eq(state_after_wait(BEAT_MS), HS_LOAD_STALLED);
     run(TIMEOUT_MS / 2);
@@ -41,9 +40,8 @@ START_TEST(a_stalled_node_becomes_slow_and_then_normal)
     ck_assert_int_eq(state_after_wait(0), HS_LOAD_NORMAL);
     ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
 }
-END_TEST
 
-START_TEST(contention_needs_both_recurring_waits_and_floods)
+TEST(contention_needs_both_recurring_waits_and_floods)
 {
     for (int k = 0; k < 3; k++) {
         core_notice_floods(s.core, TIMEOUT_MS);
@@ -56,17 +54,5 @@ START_TEST(contention_needs_both_recurring_waits_and_floods)
     run(TIMEOUT_MS);
     ck_assert_int_eq(state_after_wait(0), HS_LOAD_NORMAL);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_lateness");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_loop_test(t, one_wait_decides_the_state_and_the_slack_of_the_trees, 0, ROWS(waits));
-    tcase_add_test(t, a_stalled_node_becomes_slow_and_then_normal);
-    tcase_add_test(t, contention_needs_both_recurring_waits_and_floods);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -85,7 +85,7 @@ static uint64_t use_up_prompt_records(uint32_t members_n, uint32_t prompt_n)
     return n;
 }
 
-START_TEST(after_its_prompt_records_a_series_has_one_record_in_300_ms)
+TEST(after_its_prompt_records_a_series_has_one_record_in_300_ms, .loops = ROWS(fleets))
 {
     uint64_t n = use_up_prompt_records(fleets[_i].members_n, fleets[_i].prompt_n);
 
@@ -93,9 +93,8 @@ START_TEST(after_its_prompt_records_a_series_has_one_record_in_300_ms)
     change_tag();
     ASSERT_AFTER(SPACING_MS, COUNTER(mesh_records_written) == n + 2);
 }
-END_TEST
 
-START_TEST(a_refutation_does_not_wait_for_the_series)
+TEST(a_refutation_does_not_wait_for_the_series)
 {
     uint64_t n = use_up_prompt_records(200, 3);
 
@@ -103,9 +102,8 @@ START_TEST(a_refutation_does_not_wait_for_the_series)
     run(0);
     ck_assert_uint_eq(COUNTER(mesh_records_written), n + 1);
 }
-END_TEST
 
-START_TEST(the_default_rate_never_throttles_small_changes)
+TEST(the_default_rate_never_throttles_small_changes)
 {
     s.conf.change_rate = DEFAULT_RATE;
     start_with(2);
@@ -115,9 +113,8 @@ START_TEST(the_default_rate_never_throttles_small_changes)
     }
     ck_assert_uint_eq(COUNTER(changes_delayed), 0);
 }
-END_TEST
 
-START_TEST(changes_that_share_a_record_are_paid_once)
+TEST(changes_that_share_a_record_are_paid_once)
 {
     start_with(2);
     run(BURST_MS);
@@ -126,9 +123,8 @@ START_TEST(changes_that_share_a_record_are_paid_once)
     run(0);
     ck_assert_int_eq(within_budget_in_ms() + BURST_MS, record_bytes() * 1000 / RATE);
 }
-END_TEST
 
-START_TEST(beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid)
+TEST(beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid, .loops = 3)
 {
     const struct hs_offer *last = (const struct hs_offer *[]){&none, &api, &both}[_i];
 
@@ -148,9 +144,8 @@ START_TEST(beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid
     ck_assert_str_eq(in_record().services, last->services);
     ck_assert(in_record().is_drained && peers[SELF].life.is_throttled);
 }
-END_TEST
 
-START_TEST(a_change_waits_at_most_two_seconds)
+TEST(a_change_waits_at_most_two_seconds)
 {
     s.conf.change_rate = 1;
     start_with(2);
@@ -161,9 +156,8 @@ START_TEST(a_change_waits_at_most_two_seconds)
     offer(&none);
     ASSERT_AFTER(WAIT_MS_MAX, strcmp(in_record().services, "") == 0);
 }
-END_TEST
 
-START_TEST(a_member_that_changes_without_pause_stays_within_the_rate)
+TEST(a_member_that_changes_without_pause_stays_within_the_rate)
 {
     enum { SECONDS = 60, LOOP_MS = 10 };
 
@@ -182,9 +176,8 @@ START_TEST(a_member_that_changes_without_pause_stays_within_the_rate)
     run(WAIT_MS_MAX);
     ck_assert_str_eq(in_record().tags, hs_topo_tags(shown(SELF)));
 }
-END_TEST
 
-START_TEST(a_refutation_and_a_leave_do_not_wait_and_have_the_current_state)
+TEST(a_refutation_and_a_leave_do_not_wait_and_have_the_current_state)
 {
     s.conf.change_rate = 100;
     start_with(2);
@@ -197,9 +190,8 @@ START_TEST(a_refutation_and_a_leave_do_not_wait_and_have_the_current_state)
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
 }
-END_TEST
 
-START_TEST(a_refutation_without_a_change_is_free)
+TEST(a_refutation_without_a_change_is_free)
 {
     start_with(2);
     run(BURST_MS);
@@ -211,10 +203,9 @@ START_TEST(a_refutation_without_a_change_is_free)
     ck_assert_uint_gt(peers[SELF].version, version);
     ck_assert_int_eq(s.core->mesh.budget.paid_at, paid_at);
 }
-END_TEST
 
 /* Each letter is an instance, whose bytes need a second at the rate. */
-START_TEST(only_new_and_changed_instances_are_paid_by_their_size)
+TEST(only_new_and_changed_instances_are_paid_by_their_size)
 {
     static const struct {
         const char *instances;
@@ -240,7 +231,6 @@ START_TEST(only_new_and_changed_instances_are_paid_by_their_size)
     }
     hs_free(d);
 }
-END_TEST
 
 /* Returns the number of records. */
 static int64_t replace_large_instances(int64_t ms)
@@ -264,7 +254,7 @@ static int64_t replace_large_instances(int64_t ms)
     return (int64_t)(COUNTER(mesh_records_written) - before_n);
 }
 
-START_TEST(a_series_of_large_records_soon_has_one_record_in_two_seconds)
+TEST(a_series_of_large_records_soon_has_one_record_in_two_seconds)
 {
     enum { MINUTE_MS = 60000 };
 
@@ -278,9 +268,8 @@ START_TEST(a_series_of_large_records_soon_has_one_record_in_two_seconds)
     ck_assert(shown(SELF)->is_throttled);
     ck_assert_int_eq(replace_large_instances(MINUTE_MS), MINUTE_MS / WAIT_MS_MAX);
 }
-END_TEST
 
-START_TEST(throttling_ends_after_five_calm_seconds)
+TEST(throttling_ends_after_five_calm_seconds)
 {
     start_with(2);
     use_up_burst();
@@ -293,9 +282,8 @@ START_TEST(throttling_ends_after_five_calm_seconds)
     ck_assert_uint_eq(script.notes[HS_NOTE_THROTTLED], 1);
     ck_assert_uint_eq(script.notes[HS_NOTE_UNTHROTTLED], 1);
 }
-END_TEST
 
-START_TEST(turning_the_limit_off_announces_what_waits)
+TEST(turning_the_limit_off_announces_what_waits)
 {
     start_with(2);
     use_up_burst();
@@ -309,9 +297,8 @@ START_TEST(turning_the_limit_off_announces_what_waits)
     }
     ck_assert(!shown(SELF)->is_throttled);
 }
-END_TEST
 
-START_TEST(a_new_rate_keeps_the_debt)
+TEST(a_new_rate_keeps_the_debt)
 {
     start_with(2);
     use_up_burst();
@@ -324,9 +311,8 @@ START_TEST(a_new_rate_keeps_the_debt)
     command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
     ck_assert_int_eq(within_budget_in_ms(), WAIT_MS_MAX);
 }
-END_TEST
 
-START_TEST(a_new_name_waits_like_any_change)
+TEST(a_new_name_waits_like_any_change, .loops = 3)
 {
     char *name = _i == 0 ? s.conf.nodename : _i == 1 ? s.conf.hostname : s.conf.zone;
 
@@ -344,9 +330,8 @@ START_TEST(a_new_name_waits_like_any_change)
 
     ck_assert_str_eq(_i == 0 ? t.nodename : _i == 1 ? t.hostname : t.zone, name);
 }
-END_TEST
 
-START_TEST(other_members_show_who_is_throttled)
+TEST(other_members_show_who_is_throttled)
 {
     start_with(2);
     for (int i = 0; i < 2; i++) {
@@ -356,32 +341,5 @@ START_TEST(other_members_show_who_is_throttled)
         ck_assert(shown(2)->is_throttled == (i == 0));
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_budget");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_loop_test(t, after_its_prompt_records_a_series_has_one_record_in_300_ms, 0,
-                        ROWS(fleets));
-    tcase_add_test(t, a_refutation_does_not_wait_for_the_series);
-    tcase_add_test(t, the_default_rate_never_throttles_small_changes);
-    tcase_add_test(t, changes_that_share_a_record_are_paid_once);
-    tcase_add_loop_test(t, beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid, 0,
-                        3);
-    tcase_add_test(t, a_change_waits_at_most_two_seconds);
-    tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
-    tcase_add_test(t, a_refutation_and_a_leave_do_not_wait_and_have_the_current_state);
-    tcase_add_test(t, a_refutation_without_a_change_is_free);
-    tcase_add_test(t, only_new_and_changed_instances_are_paid_by_their_size);
-    tcase_add_test(t, a_series_of_large_records_soon_has_one_record_in_two_seconds);
-    tcase_add_test(t, throttling_ends_after_five_calm_seconds);
-    tcase_add_test(t, turning_the_limit_off_announces_what_waits);
-    tcase_add_test(t, a_new_rate_keeps_the_debt);
-    tcase_add_loop_test(t, a_new_name_waits_like_any_change, 0, 3);
-    tcase_add_test(t, other_members_show_who_is_throttled);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -28,7 +28,7 @@ static struct member_texts own_record_texts(void)
     return core_texts_of_record(&fields, core_texts_check(&fields));
 }
 
-START_TEST(a_members_drain_and_services_follow_its_records)
+TEST(a_members_drain_and_services_follow_its_records)
 {
     start_sparse(solo_topo(3));
     services_arrive(PASSING, SERVICES_DRAINED);
@@ -38,9 +38,8 @@ START_TEST(a_members_drain_and_services_follow_its_records)
     ck_assert(!shown(2)->is_drained);
     ck_assert_str_eq(hs_topo_services(shown(2)), "");
 }
-END_TEST
 
-START_TEST(a_malformed_list_counts_as_empty_and_keeps_the_tags)
+TEST(a_malformed_list_counts_as_empty_and_keeps_the_tags)
 {
     start_sparse(solo_topo(3));
     services_arrive(PASSING, 0);
@@ -50,7 +49,6 @@ START_TEST(a_malformed_list_counts_as_empty_and_keeps_the_tags)
     ck_assert_str_eq(hs_topo_tags(shown(2)), TAGS);
     ck_assert_uint_eq(s.core->counters[COUNT_tags_refused], 1);
 }
-END_TEST
 
 static const struct {
     const char *before, *after;
@@ -60,7 +58,7 @@ static const struct {
                {PASSING, PASSING, SERVICES_DRAINED, true},
                {FAILING, PASSING, 0, false}};
 
-START_TEST(only_the_end_of_a_passing_instance_is_relayed_at_once)
+TEST(only_the_end_of_a_passing_instance_is_relayed_at_once, .loops = 3)
 {
     start_sparse(solo_topo(3));
     services_arrive(changes[_i].before, 0);
@@ -69,9 +67,8 @@ START_TEST(only_the_end_of_a_passing_instance_is_relayed_at_once)
     services_arrive(changes[_i].after, changes[_i].flags);
     ck_assert_int_eq(s.core->mesh.urgent.is_due, changes[_i].is_urgent);
 }
-END_TEST
 
-START_TEST(a_drain_reaches_the_record_before_the_save_ends)
+TEST(a_drain_reaches_the_record_before_the_save_ends)
 {
     struct hs_record_fields fields;
 
@@ -84,10 +81,9 @@ START_TEST(a_drain_reaches_the_record_before_the_save_ends)
     command((struct hs_cmd){.type = HS_CMD_DRAIN});
     ck_assert(!own_record_texts().is_drained);
 }
-END_TEST
 
 /* Release 1.10.0 fills the list. */
-START_TEST(a_summary_replaces_the_plain_list_before_it)
+TEST(a_summary_replaces_the_plain_list_before_it)
 {
     static const char data[] = "\0" PASSING "\0" SUMMARY;
 
@@ -95,9 +91,8 @@ START_TEST(a_summary_replaces_the_plain_list_before_it)
     core_services_read(s.core, PEER, data, sizeof(data));
     ck_assert_str_eq(core_services_of(s.core, PEER)->text, SUMMARY);
 }
-END_TEST
 
-START_TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
+TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
 {
     struct hs_hdr h = header_of(PEER);
     struct hs_record_fields fields = {0};
@@ -116,7 +111,6 @@ START_TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
             fields = (struct hs_record_fields){.tags = (const char *)ext.data, .tags_len = ext.len};
     ck_assert(core_texts_of_record(&fields, core_texts_check(&fields)).is_drained);
 }
-END_TEST
 
 #define DATA(text) text, sizeof(text)
 
@@ -131,7 +125,7 @@ static const struct {
     {DATA(TAGS "\0\1web\n"), TAGS, true},
 };
 
-START_TEST(a_record_without_a_valid_list_has_no_services_and_no_drain)
+TEST(a_record_without_a_valid_list_has_no_services_and_no_drain, .loops = 3)
 {
     struct hs_record_fields f = {.tags = records[_i].data, .tags_len = records[_i].len};
     struct member_texts texts = core_texts_of_record(&f, core_texts_check(&f));
@@ -141,21 +135,5 @@ START_TEST(a_record_without_a_valid_list_has_no_services_and_no_drain)
     ck_assert(!texts.is_drained);
     ck_assert_int_eq(core_texts_check(&f) != TEXTS_ARE_VALID, records[_i].is_malformed);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_member_services");
-    TCase *tc = tcase_create("member_services");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, a_members_drain_and_services_follow_its_records);
-    tcase_add_test(tc, a_malformed_list_counts_as_empty_and_keeps_the_tags);
-    tcase_add_loop_test(tc, only_the_end_of_a_passing_instance_is_relayed_at_once, 0, 3);
-    tcase_add_test(tc, a_drain_reaches_the_record_before_the_save_ends);
-    tcase_add_test(tc, a_summary_replaces_the_plain_list_before_it);
-    tcase_add_test(tc, a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for);
-    tcase_add_loop_test(tc, a_record_without_a_valid_list_has_no_services_and_no_drain, 0, 3);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

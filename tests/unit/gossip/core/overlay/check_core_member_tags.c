@@ -42,7 +42,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(a_new_stamp_is_asked_about_once)
+TEST(a_new_stamp_is_asked_about_once)
 {
     heartbeat(from, HS_MSG_PONG, 7, NULL);
     ck_assert(asked());
@@ -56,9 +56,8 @@ START_TEST(a_new_stamp_is_asked_about_once)
     ck_assert(!asked());
     ck_assert_str_eq(core_tags_of(s.core, 1), "a=1\n");
 }
-END_TEST
 
-START_TEST(only_our_own_connection_changes_the_tags)
+TEST(only_our_own_connection_changes_the_tags)
 {
     heartbeat(to, HS_MSG_PONG, 8, "a=1\n");
     heartbeat(from, HS_MSG_PONG, 7, "a=old\n");
@@ -67,9 +66,8 @@ START_TEST(only_our_own_connection_changes_the_tags)
     heartbeat(to, HS_MSG_PONG, 0, NULL);
     ck_assert_str_eq(core_tags_of(s.core, 1), "");
 }
-END_TEST
 
-START_TEST(malformed_tags_are_counted_and_not_asked_for_again)
+TEST(malformed_tags_are_counted_and_not_asked_for_again)
 {
     heartbeat(to, HS_MSG_PONG, 7, "a=1\n");
     heartbeat(to, HS_MSG_PONG, 8, "a=\033[2J\n");
@@ -78,9 +76,8 @@ START_TEST(malformed_tags_are_counted_and_not_asked_for_again)
     heartbeat(from, HS_MSG_PONG, 8, NULL);
     ck_assert(!asked());
 }
-END_TEST
 
-START_TEST(a_heartbeat_grows_only_when_the_tags_are_asked_for)
+TEST(a_heartbeat_grows_only_when_the_tags_are_asked_for)
 {
     heartbeat(from, HS_MSG_PING, 0, NULL);
     uint32_t plain_len = solo_msg(&s, HS_MSG_PONG, 0).len;
@@ -97,17 +94,5 @@ START_TEST(a_heartbeat_grows_only_when_the_tags_are_asked_for)
     ck_assert_str_eq((const char *)solo_msg(&s, HS_MSG_PONG, 0).frame + plain_len + HS_X_DATA,
                      "a=1\n");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core member tags");
-    TCase *t = tcase_create("tags");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_new_stamp_is_asked_about_once);
-    tcase_add_test(t, only_our_own_connection_changes_the_tags);
-    tcase_add_test(t, malformed_tags_are_counted_and_not_asked_for_again);
-    tcase_add_test(t, a_heartbeat_grows_only_when_the_tags_are_asked_for);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

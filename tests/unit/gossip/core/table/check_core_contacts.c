@@ -12,7 +12,7 @@ static const struct contacts *start(struct hs_topo *boot)
     return &s.core->contacts;
 }
 
-START_TEST(a_node_without_an_address_is_no_contact)
+TEST(a_node_without_an_address_is_no_contact)
 {
     struct hs_topo *boot = solo_topo(4);
 
@@ -21,9 +21,8 @@ START_TEST(a_node_without_an_address_is_no_contact)
     ck_assert_uint_eq(start(boot)->n, 1);
     ck_assert(core_is_contact(s.core, (const uint8_t *)solo_id(3).hex));
 }
-END_TEST
 
-START_TEST(the_later_of_two_nodes_at_one_address_is_the_contact)
+TEST(the_later_of_two_nodes_at_one_address_is_the_contact)
 {
     struct hs_topo *boot = solo_topo(3);
 
@@ -31,9 +30,8 @@ START_TEST(the_later_of_two_nodes_at_one_address_is_the_contact)
     ck_assert_uint_eq(start(boot)->n, 1);
     ck_assert(core_is_contact(s.core, (const uint8_t *)solo_id(2).hex));
 }
-END_TEST
 
-START_TEST(a_contact_of_a_tls_cluster_has_the_tls_port)
+TEST(a_contact_of_a_tls_cluster_has_the_tls_port)
 {
     struct hs_topo *boot = solo_topo(2);
 
@@ -41,9 +39,8 @@ START_TEST(a_contact_of_a_tls_cluster_has_the_tls_port)
     boot->nodes[1].tls_port = 7443;
     ck_assert_uint_eq(start(boot)->v[0].port, 7443);
 }
-END_TEST
 
-START_TEST(only_a_node_that_was_alive_displaces_the_oldest_contact)
+TEST(only_a_node_that_was_alive_displaces_the_oldest_contact, .loops = 2)
 {
     struct hs_topo *boot = solo_topo(HS_CONTACTS_MAX + 2);
     bool has_failed = _i == 1;
@@ -52,18 +49,5 @@ START_TEST(only_a_node_that_was_alive_displaces_the_oldest_contact)
     ck_assert_uint_eq(start(boot)->n, HS_CONTACTS_MAX);
     ck_assert_int_eq(core_is_contact(s.core, (const uint8_t *)solo_id(1).hex), has_failed);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_contacts");
-    TCase *tc = tcase_create("contacts");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, a_node_without_an_address_is_no_contact);
-    tcase_add_test(tc, the_later_of_two_nodes_at_one_address_is_the_contact);
-    tcase_add_test(tc, a_contact_of_a_tls_cluster_has_the_tls_port);
-    tcase_add_loop_test(tc, only_a_node_that_was_alive_displaces_the_oldest_contact, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

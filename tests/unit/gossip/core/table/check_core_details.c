@@ -50,7 +50,7 @@ static bool is_shared(uint16_t ix)
     return d->cold == SHARED_PLACE && d->past == SHARED_PLACE;
 }
 
-START_TEST(a_distant_member_has_no_details_and_is_shown_whole)
+TEST(a_distant_member_has_no_details_and_is_shown_whole)
 {
     static const uint8_t zeros[HS_GOSSIP_LEN];
     const struct hs_core *c = w.node[0].core;
@@ -66,9 +66,8 @@ START_TEST(a_distant_member_has_no_details_and_is_shown_whole)
     ck_assert_int_eq(n->keys.v[0], 100 + distant);
     ck_assert_int_eq(n->cport, 17000 + distant);
 }
-END_TEST
 
-START_TEST(a_failed_member_has_details_until_it_is_reaped)
+TEST(a_failed_member_has_details_until_it_is_reaped)
 {
     const struct hs_core *c = w.node[0].core;
     int distant = distant_node();
@@ -83,9 +82,8 @@ START_TEST(a_failed_member_has_details_until_it_is_reaped)
     ck_assert(!is_used(c, ix));
     ck_assert(is_shared(ix));
 }
-END_TEST
 
-START_TEST(a_place_that_is_used_again_has_nothing_of_its_last_node)
+TEST(a_place_that_is_used_again_has_nothing_of_its_last_node)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t ix = index_of(distant_node());
@@ -104,17 +102,5 @@ START_TEST(a_place_that_is_used_again_has_nothing_of_its_last_node)
     core_details_share(c, ix);
     ck_assert(is_shared(ix));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core_details");
-    TCase *t = tcase_create("all");
-    tcase_set_timeout(t, 60);
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, a_distant_member_has_no_details_and_is_shown_whole);
-    tcase_add_test(t, a_failed_member_has_details_until_it_is_reaped);
-    tcase_add_test(t, a_place_that_is_used_again_has_nothing_of_its_last_node);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = set_up, .teardown = tear_down, .timeout_s = 60);

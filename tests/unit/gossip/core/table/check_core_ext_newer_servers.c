@@ -50,7 +50,7 @@ static uint32_t put_raw(uint8_t *dst, uint16_t type, uint8_t fill, uint32_t data
     return HS_X_DATA + data_len;
 }
 
-START_TEST(the_secret_of_a_redis_8_is_no_address)
+TEST(the_secret_of_a_redis_8_is_no_address)
 {
     uint8_t ext[512];
     uint32_t len = hs_wire_put_ext_string(ext, HS_EXT_HOSTNAME, "one.example");
@@ -60,9 +60,8 @@ START_TEST(the_secret_of_a_redis_8_is_no_address)
     ck_assert_str_eq(s.core->names[PEER].hostname, "one.example");
     ck_assert_str_eq(s.core->names[PEER].client_ipv4, "");
 }
-END_TEST
 
-START_TEST(a_malformed_extension_costs_itself_and_no_other)
+TEST(a_malformed_extension_costs_itself_and_no_other)
 {
     uint8_t ext[512];
     uint32_t len = put_raw(ext, HS_EXT_HUMAN_NODENAME, 'x', 8); /* no NUL */
@@ -72,9 +71,8 @@ START_TEST(a_malformed_extension_costs_itself_and_no_other)
     ck_assert_str_eq(s.core->names[PEER].hostname, "one.example");
     ck_assert_str_eq(s.core->names[PEER].nodename, "");
 }
-END_TEST
 
-START_TEST(what_stands_behind_a_wrong_length_keeps_its_value)
+TEST(what_stands_behind_a_wrong_length_keeps_its_value)
 {
     uint8_t ext[512];
     uint32_t len = hs_wire_put_ext_string(ext, HS_EXT_HOSTNAME, "one.example");
@@ -87,9 +85,8 @@ START_TEST(what_stands_behind_a_wrong_length_keeps_its_value)
     ck_assert_str_eq(s.core->names[PEER].hostname, "two.example");
     ck_assert_str_eq(s.core->names[PEER].nodename, "first");
 }
-END_TEST
 
-START_TEST(what_valkey_9_tells_clients_is_in_the_view_and_goes_with_the_extensions)
+TEST(what_valkey_9_tells_clients_is_in_the_view_and_goes_with_the_extensions)
 {
     uint8_t ext[512];
     uint32_t len = hs_wire_put_ext_port(ext, HS_EXT_CLIENT_PORT, 7001);
@@ -114,11 +111,10 @@ START_TEST(what_valkey_9_tells_clients_is_in_the_view_and_goes_with_the_extensio
     ck_assert_str_eq(t->nodes[PEER].zone, "");
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* Its first PING on a new link may leave before our own flag has reached it, and arrive after
  * an answer that had its name. */
-START_TEST(who_does_not_know_yet_that_we_read_extensions_keeps_its_name)
+TEST(who_does_not_know_yet_that_we_read_extensions_keeps_its_name)
 {
     uint8_t ext[512];
     uint32_t len = hs_wire_put_ext_string(ext, HS_EXT_HUMAN_NODENAME, "first");
@@ -127,9 +123,8 @@ START_TEST(who_does_not_know_yet_that_we_read_extensions_keeps_its_name)
     extended(0, 0, ext, 0);
     ck_assert_str_eq(s.core->names[PEER].nodename, "first");
 }
-END_TEST
 
-START_TEST(ours_are_told_to_valkey_and_not_to_redis)
+TEST(ours_are_told_to_valkey_and_not_to_redis)
 {
     struct hs_core_conf conf = s.conf;
     uint8_t out[EXT_BYTES_MAX];
@@ -144,9 +139,8 @@ START_TEST(ours_are_told_to_valkey_and_not_to_redis)
     core_ext_put(s.core, EXT_FULL, true, out, &count);
     ck_assert_uint_eq(count, 4);
 }
-END_TEST
 
-START_TEST(flags_and_types_of_the_future_are_signs_of_life)
+TEST(flags_and_types_of_the_future_are_signs_of_life)
 {
     struct hs_hdr h = solo_hdr(PEER);
     int64_t before = cold_of(s.core, PEER)->data_received[false];
@@ -161,21 +155,5 @@ START_TEST(flags_and_types_of_the_future_are_signs_of_life)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 1);
     ck_assert_uint_eq(s.core->hot[PEER].flags & 0xf000, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/ext_newer_servers");
-    TCase *tc = tcase_create("peers of today");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, the_secret_of_a_redis_8_is_no_address);
-    tcase_add_test(tc, a_malformed_extension_costs_itself_and_no_other);
-    tcase_add_test(tc, what_stands_behind_a_wrong_length_keeps_its_value);
-    tcase_add_test(tc, what_valkey_9_tells_clients_is_in_the_view_and_goes_with_the_extensions);
-    tcase_add_test(tc, who_does_not_know_yet_that_we_read_extensions_keeps_its_name);
-    tcase_add_test(tc, ours_are_told_to_valkey_and_not_to_redis);
-    tcase_add_test(tc, flags_and_types_of_the_future_are_signs_of_life);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -15,7 +15,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(an_unreachable_node_that_lost_its_last_slot_is_not_gossiped)
+TEST(an_unreachable_node_that_lost_its_last_slot_is_not_gossiped)
 {
     struct hs_slot_range r = {2, 2};
 
@@ -25,25 +25,13 @@ START_TEST(an_unreachable_node_that_lost_its_last_slot_is_not_gossiped)
                  (struct hs_cmd){.type = HS_CMD_DELSLOTS, .slots.ranges = &r, .slots.ranges_n = 1});
     ck_assert_uint_eq(s.core->cache.healthy_n, 1);
 }
-END_TEST
 
-START_TEST(a_pending_ping_is_gossiped_with_its_time)
+TEST(a_pending_ping_is_gossiped_with_its_time)
 {
     solo_start(&s, solo_topo(2));
     solo_connect(&s, 1);
     ck_assert_uint_eq(hs_get32(cache_of(s.core, 1) + HS_G_PING_SENT),
                       (uint32_t)(s.now.wall.ms / 1000));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/board");
-    TCase *tc = tcase_create("board");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, an_unreachable_node_that_lost_its_last_slot_is_not_gossiped);
-    tcase_add_test(tc, a_pending_ping_is_gossiped_with_its_time);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

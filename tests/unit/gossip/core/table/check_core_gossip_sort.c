@@ -104,16 +104,15 @@ static void check_peer(uint32_t n)
     ck_assert_int_eq(pong_at(c, ix), 1000 + 1000 * (int64_t)n);
 }
 
-START_TEST(after_many_changes_the_next_section_finds_the_cache_in_order)
+TEST(after_many_changes_the_next_section_finds_the_cache_in_order)
 {
     ck_assert(!is_in_order());
     send_a_section();
     ck_assert(is_in_order());
     ck_assert_uint_eq(c->cache.healthy_n, PEERS);
 }
-END_TEST
 
-START_TEST(after_few_changes_the_cache_is_in_order_a_second_later)
+TEST(after_few_changes_the_cache_is_in_order_a_second_later)
 {
     send_a_section();
     remove_connected(7);
@@ -126,9 +125,8 @@ START_TEST(after_few_changes_the_cache_is_in_order_a_second_later)
     send_a_section();
     ck_assert(is_in_order());
 }
-END_TEST
 
-START_TEST(nobody_is_lost_however_the_cache_changes)
+TEST(nobody_is_lost_however_the_cache_changes)
 {
     bool present[ALL - 1], suspected[ALL - 1] = {false};
 
@@ -160,7 +158,6 @@ START_TEST(nobody_is_lost_however_the_cache_changes)
     send_a_section();
     ck_assert(is_in_order());
 }
-END_TEST
 
 /* ---- sections that are read ---- */
 
@@ -201,7 +198,7 @@ static void look_up(enum entry_order order, uint32_t n, uint32_t strangers)
         ck_assert_uint_eq(found[i], expected[i]);
 }
 
-START_TEST(a_section_is_looked_up_right_in_whatever_order_it_comes)
+TEST(a_section_is_looked_up_right_in_whatever_order_it_comes, .loops = ORDERS)
 {
     static const uint32_t lens[] = {1, 2, 3, 7, 8, 9, 15, 16, 17, 40, PEERS};
     static const uint32_t strangers[] = {0, 1, 2, 9, 30};
@@ -211,18 +208,5 @@ START_TEST(a_section_is_looked_up_right_in_whatever_order_it_comes)
         for (uint32_t m = 0; m < sizeof(strangers) / sizeof(strangers[0]); m++)
             look_up((enum entry_order)_i, lens[k], strangers[m]);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/order");
-    TCase *tc = tcase_create("order");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, after_many_changes_the_next_section_finds_the_cache_in_order);
-    tcase_add_test(tc, after_few_changes_the_cache_is_in_order_a_second_later);
-    tcase_add_test(tc, nobody_is_lost_however_the_cache_changes);
-    tcase_add_loop_test(tc, a_section_is_looked_up_right_in_whatever_order_it_comes, 0, ORDERS);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

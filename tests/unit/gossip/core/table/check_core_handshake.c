@@ -26,7 +26,7 @@ static struct hs_link meet_somebody(void)
     return solo_connected(&s, solo_dial(&s));
 }
 
-START_TEST(a_handshake_answered_without_a_valid_id_is_over)
+TEST(a_handshake_answered_without_a_valid_id_is_over)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -37,9 +37,8 @@ START_TEST(a_handshake_answered_without_a_valid_id_is_over)
     solo_ping(&s, l, HS_MSG_PONG, &h, NULL);
     ck_assert_uint_eq(s.core->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(a_handshake_with_a_known_node_tells_its_address_and_leaves_no_twin)
+TEST(a_handshake_with_a_known_node_tells_its_address_and_leaves_no_twin)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -53,9 +52,8 @@ START_TEST(a_handshake_with_a_known_node_tells_its_address_and_leaves_no_twin)
     solo_ticks(&s, 6); /* nobody answers where it was: it has moved */
     ck_assert(core_node_address_is(s.core, 1, "127.0.0.1", 7000, 0, 17050));
 }
-END_TEST
 
-START_TEST(a_handshake_ends_with_one_role)
+TEST(a_handshake_ends_with_one_role)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -70,11 +68,10 @@ START_TEST(a_handshake_ends_with_one_role)
     ck_assert_uint_eq(core_index_find(s.core, h.sender.hex), 1);
     ck_assert_uint_eq(s.core->hot[1].flags, HS_NODE_MASTER);
 }
-END_TEST
 
 /* Or its slots would be unknown here until the next message between the two,
  * which gossip makes rare. */
-START_TEST(the_answer_that_ends_a_handshake_is_read_to_its_end)
+TEST(the_answer_that_ends_a_handshake_is_read_to_its_end)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_gossip g = {.id = solo_id(3), .ip = "127.0.0.3", .port = 7000, .cport = 17003};
@@ -97,9 +94,8 @@ START_TEST(the_answer_that_ends_a_handshake_is_read_to_its_end)
     ck_assert_uint_ne(core_index_find(s.core, g.id.hex), NIL16);
     ck_assert_int_eq(s.core->hot[1].ping_sent, 0);
 }
-END_TEST
 
-START_TEST(a_meet_tells_where_a_known_node_is_now)
+TEST(a_meet_tells_where_a_known_node_is_now)
 {
     struct hs_topo *boot = solo_topo(2);
     struct hs_hdr h = solo_hdr(1);
@@ -117,19 +113,5 @@ START_TEST(a_meet_tells_where_a_known_node_is_now)
     ck_assert(!has_flag(s.core, 1, HS_NODE_NOADDR));
     ck_assert(core_node_address_is(s.core, 1, "127.0.0.8", 7000, 0, 17009));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/handshake");
-    TCase *tc = tcase_create("handshake");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_handshake_answered_without_a_valid_id_is_over);
-    tcase_add_test(tc, a_handshake_with_a_known_node_tells_its_address_and_leaves_no_twin);
-    tcase_add_test(tc, a_handshake_ends_with_one_role);
-    tcase_add_test(tc, the_answer_that_ends_a_handshake_is_read_to_its_end);
-    tcase_add_test(tc, a_meet_tells_where_a_known_node_is_now);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -43,7 +43,7 @@ static bool is_met(uint32_t i)
     return s.core->handshakes_n > before;
 }
 
-START_TEST(a_stranger_where_a_handshake_failed_gets_another_one)
+TEST(a_stranger_where_a_handshake_failed_gets_another_one)
 {
     ck_assert(!is_met(3)); /* nobody asked for it */
     meet_in_vain(17003);
@@ -51,33 +51,29 @@ START_TEST(a_stranger_where_a_handshake_failed_gets_another_one)
     ck_assert(is_met(3));
     ck_assert(!is_met(3)); /* one is under way */
 }
-END_TEST
 
-START_TEST(not_for_ever_since_another_cluster_may_be_there)
+TEST(not_for_ever_since_another_cluster_may_be_there)
 {
     meet_in_vain(17003);
     solo_tick(&s, 10 * 60 * 1000 + 1);
     ck_assert(!is_met(3));
 }
-END_TEST
 
-START_TEST(not_if_it_was_forgotten_meanwhile)
+TEST(not_if_it_was_forgotten_meanwhile)
 {
     meet_in_vain(17003);
     core_blacklist_add(s.core, solo_id(3).hex, 60000);
     ck_assert(!is_met(3));
 }
-END_TEST
 
-START_TEST(not_after_a_reset)
+TEST(not_after_a_reset)
 {
     meet_in_vain(17003);
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_RESET}), HS_CMD_OK);
     ck_assert(!is_met(3));
 }
-END_TEST
 
-START_TEST(of_many_failed_handshakes_the_last_ones_are_kept)
+TEST(of_many_failed_handshakes_the_last_ones_are_kept)
 {
     s.core->conf.node_timeout_ms = s.conf.node_timeout_ms = 1000; /* all within ten minutes */
     meet_in_vain(17001);
@@ -87,19 +83,5 @@ START_TEST(of_many_failed_handshakes_the_last_ones_are_kept)
     ck_assert(is_met(2));
     ck_assert(is_met(FAILED_HANDSHAKES_MAX + 1));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/handshake_failed");
-    TCase *tc = tcase_create("handshake_failed");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_stranger_where_a_handshake_failed_gets_another_one);
-    tcase_add_test(tc, not_for_ever_since_another_cluster_may_be_there);
-    tcase_add_test(tc, not_if_it_was_forgotten_meanwhile);
-    tcase_add_test(tc, not_after_a_reset);
-    tcase_add_test(tc, of_many_failed_handshakes_the_last_ones_are_kept);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

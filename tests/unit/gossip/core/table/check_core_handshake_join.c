@@ -28,7 +28,7 @@ static void add(int n)
         world_add(&w);
 }
 
-START_TEST(one_meet_joins_two_nodes)
+TEST(one_meet_joins_two_nodes)
 {
     add(2);
     world_meet(&w, 0, 1);
@@ -40,9 +40,8 @@ START_TEST(one_meet_joins_two_nodes)
     ck_assert_uint_eq(core(0)->handshakes_n, 0);
     ck_assert_uint_eq(core(1)->handshakes_n, 0);
 }
-END_TEST
 
-START_TEST(gossip_completes_a_chain_of_meets)
+TEST(gossip_completes_a_chain_of_meets)
 {
     add(6);
     for (int i = 0; i < 5; i++)
@@ -58,9 +57,8 @@ START_TEST(gossip_completes_a_chain_of_meets)
     }
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(who_joins_is_introduced_to_all_at_once)
+TEST(who_joins_is_introduced_to_all_at_once)
 {
     add(WORLD_MAX);
     for (int i = 1; i < WORLD_MAX - 1; i++)
@@ -73,9 +71,8 @@ START_TEST(who_joins_is_introduced_to_all_at_once)
     for (int i = 0; i < WORLD_MAX; i++)
         ck_assert_uint_eq(core(i)->nodes_n, WORLD_MAX);
 }
-END_TEST
 
-START_TEST(masters_that_all_start_at_zero_get_epochs_of_their_own)
+TEST(masters_that_all_start_at_zero_get_epochs_of_their_own)
 {
     add(5);
     for (int i = 1; i < 5; i++)
@@ -87,9 +84,8 @@ START_TEST(masters_that_all_start_at_zero_get_epochs_of_their_own)
                               cold_of(core(j), SELF)->config_epoch);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_cluster_with_all_slots_becomes_ok_everywhere)
+TEST(a_cluster_with_all_slots_becomes_ok_everywhere)
 {
     add(3);
     world_slots(&w, 0, 0, 5460);
@@ -104,18 +100,16 @@ START_TEST(a_cluster_with_all_slots_becomes_ok_everywhere)
     }
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(meeting_oneself_leaves_nothing_behind)
+TEST(meeting_oneself_leaves_nothing_behind)
 {
     add(1);
     world_meet(&w, 0, 0);
     world_run(&w, 1000);
     ck_assert_uint_eq(core(0)->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(meeting_twice_adds_nobody_twice)
+TEST(meeting_twice_adds_nobody_twice)
 {
     add(2);
     world_meet(&w, 0, 1);
@@ -126,9 +120,8 @@ START_TEST(meeting_twice_adds_nobody_twice)
     ck_assert_uint_eq(core(0)->nodes_n, 2);
     ck_assert_uint_eq(core(1)->nodes_n, 2);
 }
-END_TEST
 
-START_TEST(a_handshake_with_nobody_is_given_up)
+TEST(a_handshake_with_nobody_is_given_up)
 {
     add(1);
     struct hs_cmd cmd = {.type = HS_CMD_MEET, .meet.port = 9, .meet.cport = 10009};
@@ -139,9 +132,8 @@ START_TEST(a_handshake_with_nobody_is_given_up)
     world_run(&w, 500);
     ck_assert_uint_eq(core(0)->nodes_n, 1);
 }
-END_TEST
 
-START_TEST(a_light_frame_on_the_link_of_a_handshake_costs_the_link_only)
+TEST(a_light_frame_on_the_link_of_a_handshake_costs_the_link_only)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
     uint8_t frame[64];
@@ -159,9 +151,8 @@ START_TEST(a_light_frame_on_the_link_of_a_handshake_costs_the_link_only)
     world_run(&w, 1000);
     ck_assert_uint_ne(world_find(&w, 0, 1), NIL16);
 }
-END_TEST
 
-START_TEST(a_settled_cluster_is_quiet)
+TEST(a_settled_cluster_is_quiet)
 {
     add(6);
     for (int i = 1; i < 6; i++)
@@ -179,9 +170,8 @@ START_TEST(a_settled_cluster_is_quiet)
         ck_assert_uint_eq(core(i)->counters[COUNT_links_reset], 0);
     }
 }
-END_TEST
 
-START_TEST(a_restarted_node_is_itself_again)
+TEST(a_restarted_node_is_itself_again)
 {
     add(3);
     world_slots(&w, 1, 100, 200);
@@ -196,9 +186,8 @@ START_TEST(a_restarted_node_is_itself_again)
     world_run(&w, 3000);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_forgotten_node_stays_away_while_it_is_blacklisted)
+TEST(a_forgotten_node_stays_away_while_it_is_blacklisted)
 {
     add(3);
     world_meet(&w, 0, 1);
@@ -213,9 +202,8 @@ START_TEST(a_forgotten_node_stays_away_while_it_is_blacklisted)
     world_command(&w, 0, cmd);
     ck_assert_int_eq(w.node[0].err, HS_CMD_OK); /* already forgotten: fine */
 }
-END_TEST
 
-START_TEST(a_soft_reset_keeps_the_id_and_forgets_the_rest)
+TEST(a_soft_reset_keeps_the_id_and_forgets_the_rest)
 {
     add(2);
     world_slots(&w, 0, 0, 10);
@@ -227,9 +215,8 @@ START_TEST(a_soft_reset_keeps_the_id_and_forgets_the_rest)
     ck_assert_uint_eq(core(0)->slots.assigned_n, 0);
     ck_assert_mem_eq(&core(0)->hot[SELF].id, &id, sizeof(id));
 }
-END_TEST
 
-START_TEST(a_hard_reset_makes_a_node_nobody_knows)
+TEST(a_hard_reset_makes_a_node_nobody_knows)
 {
     add(2);
     world_meet(&w, 0, 1);
@@ -243,11 +230,10 @@ START_TEST(a_hard_reset_makes_a_node_nobody_knows)
     world_run(&w, 3000);
     ck_assert_uint_eq(core(0)->nodes_n, 1);
 }
-END_TEST
 
 /* A reset that is not on disk yet may be undone by a crash, and nobody would be
  * the worse for it; but what the node was may not be told as what it is. */
-START_TEST(a_reset_node_is_met_as_what_it_is_now_however_slow_its_disk_is)
+TEST(a_reset_node_is_met_as_what_it_is_now_however_slow_its_disk_is)
 {
     add(3);
     world_slots(&w, 0, 0, 10);
@@ -269,30 +255,5 @@ START_TEST(a_reset_node_is_met_as_what_it_is_now_however_slow_its_disk_is)
     ck_assert_uint_ne(met, NIL16);
     ck_assert(!has_flag(core(2), met, HS_NODE_NOADDR));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/handshake_join");
-    TCase *tc = tcase_create("handshake_join");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, one_meet_joins_two_nodes);
-    tcase_add_test(tc, gossip_completes_a_chain_of_meets);
-    tcase_add_test(tc, who_joins_is_introduced_to_all_at_once);
-    tcase_add_test(tc, masters_that_all_start_at_zero_get_epochs_of_their_own);
-    tcase_add_test(tc, a_cluster_with_all_slots_becomes_ok_everywhere);
-    tcase_add_test(tc, meeting_oneself_leaves_nothing_behind);
-    tcase_add_test(tc, meeting_twice_adds_nobody_twice);
-    tcase_add_test(tc, a_handshake_with_nobody_is_given_up);
-    tcase_add_test(tc, a_light_frame_on_the_link_of_a_handshake_costs_the_link_only);
-    tcase_add_test(tc, a_settled_cluster_is_quiet);
-    tcase_add_test(tc, a_restarted_node_is_itself_again);
-    tcase_add_test(tc, a_forgotten_node_stays_away_while_it_is_blacklisted);
-    tcase_add_test(tc, a_soft_reset_keeps_the_id_and_forgets_the_rest);
-    tcase_add_test(tc, a_hard_reset_makes_a_node_nobody_knows);
-    tcase_add_test(tc, a_reset_node_is_met_as_what_it_is_now_however_slow_its_disk_is);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -65,7 +65,7 @@ static bool is_meeting(void)
     return s.core->handshakes_n == 1;
 }
 
-START_TEST(a_meet_waits_for_a_slow_handshake_and_for_the_reply)
+TEST(a_meet_waits_for_a_slow_handshake_and_for_the_reply)
 {
     meet();
     struct hs_dial d = accepted_by(PEER);
@@ -77,9 +77,8 @@ START_TEST(a_meet_waits_for_a_slow_handshake_and_for_the_reply)
     pass(2 * T);
     ck_assert(!is_meeting());
 }
-END_TEST
 
-START_TEST(a_meet_with_a_busy_peer_is_repeated_for_five_minutes)
+TEST(a_meet_with_a_busy_peer_is_repeated_for_five_minutes)
 {
     meet();
     int64_t began = s.core->now.mono.ms;
@@ -92,9 +91,8 @@ START_TEST(a_meet_with_a_busy_peer_is_repeated_for_five_minutes)
     pass(TLS_MS + T);
     ck_assert(!is_meeting());
 }
-END_TEST
 
-START_TEST(a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute)
+TEST(a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute)
 {
     meet();
     fails(accepted_by(PEER), true);
@@ -107,10 +105,9 @@ START_TEST(a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute)
     pass(TLS_MS);
     ck_assert(!is_meeting());
 }
-END_TEST
 
 /* 0: the host is silent. 1: we refuse the peer's certificate. 2: the peer refuses ours. */
-START_TEST(a_meet_that_fails_for_another_reason_ends_after_the_node_timeout)
+TEST(a_meet_that_fails_for_another_reason_ends_after_the_node_timeout, .loops = 3)
 {
     meet();
     if (_i == 1)
@@ -122,9 +119,8 @@ START_TEST(a_meet_that_fails_for_another_reason_ends_after_the_node_timeout)
     pass(T + 2 * TICK_MS);
     ck_assert(!is_meeting());
 }
-END_TEST
 
-START_TEST(a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_it)
+TEST(a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_it)
 {
     meet();
     struct hs_link l = solo_connected(&s, accepted_by(PEER));
@@ -133,9 +129,8 @@ START_TEST(a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_i
     solo_connected(&s, accepted_by(PEER));
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_MEET), 1);
 }
-END_TEST
 
-START_TEST(the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake)
+TEST(the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake)
 {
     start(solo_topo(2), 0);
     solo_connected(&s, accepted_by(PEER));
@@ -146,10 +141,9 @@ START_TEST(the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake)
     ck_assert(has_flag(s.core, PEER, HS_NODE_PFAIL));
     ck_assert_uint_eq(s.core->counters[COUNT_links_reset], 1);
 }
-END_TEST
 
 /* 0: it has replied before. 1: its host does not answer. */
-START_TEST(any_other_direct_member_is_pfail_after_the_node_timeout)
+TEST(any_other_direct_member_is_pfail_after_the_node_timeout, .loops = 2)
 {
     struct hs_hdr h = solo_hdr(PEER);
 
@@ -161,7 +155,6 @@ START_TEST(any_other_direct_member_is_pfail_after_the_node_timeout)
     pass(2 * T);
     ck_assert(has_flag(s.core, PEER, HS_NODE_PFAIL));
 }
-END_TEST
 
 /* Returns the dial to the only successor. */
 static struct hs_dial start_sparse(void)
@@ -171,7 +164,7 @@ static struct hs_dial start_sparse(void)
     return accepted_by(PEER);
 }
 
-START_TEST(a_successor_becomes_suspect_only_when_its_handshake_fails)
+TEST(a_successor_becomes_suspect_only_when_its_handshake_fails)
 {
     struct hs_dial d = start_sparse();
 
@@ -183,10 +176,9 @@ START_TEST(a_successor_becomes_suspect_only_when_its_handshake_fails)
     for (int k = 0; k < RINGS; k++) /* its host answered, so this is no partition */
         ck_assert_uint_eq(s.core->mesh.rings[k].misses, 0);
 }
-END_TEST
 
 /* As a proxy does that terminates TLS in front of a dead member. */
-START_TEST(handshakes_without_a_reply_keep_no_member_alive)
+TEST(handshakes_without_a_reply_keep_no_member_alive)
 {
     struct hs_dial d = start_sparse();
 
@@ -197,9 +189,8 @@ START_TEST(handshakes_without_a_reply_keep_no_member_alive)
     }
     ck_assert_uint_eq(s.core->mesh.entries[PEER].status, HS_MESH_SUSPECT);
 }
-END_TEST
 
-START_TEST(a_slow_handshake_extends_the_timeout)
+TEST(a_slow_handshake_extends_the_timeout)
 {
     struct hs_dial d = start_sparse();
 
@@ -207,9 +198,8 @@ START_TEST(a_slow_handshake_extends_the_timeout)
     solo_connected(&s, d);
     ck_assert_int_ge(core_mesh_timeout_ms(s.core), 12 * T);
 }
-END_TEST
 
-START_TEST(a_dial_that_heals_is_not_abandoned_during_its_handshake)
+TEST(a_dial_that_heals_is_not_abandoned_during_its_handshake)
 {
     start(solo_topo(2), 2);
     core_mesh_raise(s.core, PEER, HS_MESH_FAIL);
@@ -219,25 +209,5 @@ START_TEST(a_dial_that_heals_is_not_abandoned_during_its_handshake)
     ck_assert_uint_eq(s.core->details[PEER].dial_gen, d.gen);
     ck_assert_uint_eq(cold_of(s.core, PEER)->link_state, LINK_SECURING);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/handshake_secure");
-    TCase *tc = tcase_create("handshake_secure");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, a_meet_waits_for_a_slow_handshake_and_for_the_reply);
-    tcase_add_test(tc, a_meet_with_a_busy_peer_is_repeated_for_five_minutes);
-    tcase_add_test(tc, a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute);
-    tcase_add_loop_test(tc, a_meet_that_fails_for_another_reason_ends_after_the_node_timeout, 0, 3);
-    tcase_add_test(tc, a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_it);
-    tcase_add_test(tc, the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake);
-    tcase_add_loop_test(tc, any_other_direct_member_is_pfail_after_the_node_timeout, 0, 2);
-    tcase_add_test(tc, a_successor_becomes_suspect_only_when_its_handshake_fails);
-    tcase_add_test(tc, handshakes_without_a_reply_keep_no_member_alive);
-    tcase_add_test(tc, a_slow_handshake_extends_the_timeout);
-    tcase_add_test(tc, a_dial_that_heals_is_not_abandoned_during_its_handshake);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -15,7 +15,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(a_frame_on_an_earlier_connection_of_the_same_place_is_late)
+TEST(a_frame_on_an_earlier_connection_of_the_same_place_is_late)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -25,9 +25,8 @@ START_TEST(a_frame_on_an_earlier_connection_of_the_same_place_is_late)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(s.acts.n, 0);
 }
-END_TEST
 
-START_TEST(one_dial_makes_one_connection)
+TEST(one_dial_makes_one_connection)
 {
     solo_start(&s, solo_topo(2));
     solo_connect(&s, 1);
@@ -35,9 +34,8 @@ START_TEST(one_dial_makes_one_connection)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
     ck_assert_uint_eq(cold_of(s.core, 1)->outbound.ix, 0);
 }
-END_TEST
 
-START_TEST(a_connection_to_a_former_address_is_not_taken)
+TEST(a_connection_to_a_former_address_is_not_taken)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -55,9 +53,8 @@ START_TEST(a_connection_to_a_former_address_is_not_taken)
     solo_connected(&s, new);
     ck_assert_int_eq(cold_of(s.core, 1)->link_state, LINK_UP);
 }
-END_TEST
 
-START_TEST(a_connection_made_before_its_node_was_known_is_found_with_its_answer)
+TEST(a_connection_made_before_its_node_was_known_is_found_with_its_answer)
 {
     struct hs_hdr h = solo_hdr(3), other = solo_hdr(1);
     struct hs_gossip g = {
@@ -74,10 +71,9 @@ START_TEST(a_connection_made_before_its_node_was_known_is_found_with_its_answer)
     ck_assert(cold_of(s.core, ix)->has_inbound);
     ck_assert_uint_eq(s.core->links[cold_of(s.core, ix)->inbound.ix].node, ix);
 }
-END_TEST
 
 /* It wrote on the last place of all connections before it was known. */
-START_TEST(the_connection_of_one_who_was_a_stranger_is_found_when_he_answers)
+TEST(the_connection_of_one_who_was_a_stranger_is_found_when_he_answers)
 {
     struct hs_link l = solo_members(&s);
     struct hs_gossip g = {
@@ -98,9 +94,8 @@ START_TEST(the_connection_of_one_who_was_a_stranger_is_found_when_he_answers)
     ck_assert(cold_of(s.core, nine)->has_inbound);
     ck_assert_uint_eq(cold_of(s.core, nine)->inbound.ix, early.ix);
 }
-END_TEST
 
-START_TEST(a_first_inbound_link_makes_us_test_our_own_idle_link)
+TEST(a_first_inbound_link_makes_us_test_our_own_idle_link, .loops = 2)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -111,20 +106,5 @@ START_TEST(a_first_inbound_link_makes_us_test_our_own_idle_link)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_int_eq(s.core->ping_queue.n, _i);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/links");
-    TCase *tc = tcase_create("links");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_frame_on_an_earlier_connection_of_the_same_place_is_late);
-    tcase_add_test(tc, one_dial_makes_one_connection);
-    tcase_add_test(tc, a_connection_to_a_former_address_is_not_taken);
-    tcase_add_test(tc, a_connection_made_before_its_node_was_known_is_found_with_its_answer);
-    tcase_add_test(tc, the_connection_of_one_who_was_a_stranger_is_found_when_he_answers);
-    tcase_add_loop_test(tc, a_first_inbound_link_makes_us_test_our_own_idle_link, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -51,7 +51,7 @@ static struct hs_topo *met_in_order(const char *ids)
     return boot;
 }
 
-START_TEST(who_knows_the_same_nodes_shows_the_same_number_in_whatever_order_they_came)
+TEST(who_knows_the_same_nodes_shows_the_same_number_in_whatever_order_they_came)
 {
     static const char *const orders[] = {"bacfed", "fedcba", "cdeabf"};
 
@@ -68,9 +68,8 @@ START_TEST(who_knows_the_same_nodes_shows_the_same_number_in_whatever_order_they
         solo_fini(&other);
     }
 }
-END_TEST
 
-START_TEST(one_that_is_forgotten_is_no_member_and_one_that_gossip_names_is)
+TEST(one_that_is_forgotten_is_no_member_and_one_that_gossip_names_is)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_gossip g = {
@@ -85,9 +84,8 @@ START_TEST(one_that_is_forgotten_is_no_member_and_one_that_gossip_names_is)
     ck_assert_str_eq(letters(&s), "abdefg");
     ck_assert_uint_eq(core_members_hash(s.core), sum_of("abdefg"));
 }
-END_TEST
 
-START_TEST(a_handshake_is_no_member_until_it_says_who_it_is)
+TEST(a_handshake_is_no_member_until_it_says_who_it_is)
 {
     struct hs_cmd meet = {
         .type = HS_CMD_MEET, .meet.ip = "127.0.0.5", .meet.port = 7000, .meet.cport = 17001};
@@ -102,9 +100,8 @@ START_TEST(a_handshake_is_no_member_until_it_says_who_it_is)
     ck_assert_str_eq(letters(&s), "ab");
     ck_assert_uint_eq(core_members_hash(s.core), sum_of("ab"));
 }
-END_TEST
 
-START_TEST(after_reset_hard_a_core_knows_itself_alone_by_its_new_id)
+TEST(after_reset_hard_a_core_knows_itself_alone_by_its_new_id)
 {
     struct hs_cmd reset = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(25)};
 
@@ -114,9 +111,8 @@ START_TEST(after_reset_hard_a_core_knows_itself_alone_by_its_new_id)
     ck_assert_str_eq(letters(&s), "z");
     ck_assert_uint_eq(core_members_hash(s.core), sum_of("z"));
 }
-END_TEST
 
-START_TEST(a_member_with_another_id_has_another_place)
+TEST(a_member_with_another_id_has_another_place)
 {
     struct hs_node_id id = solo_id(10);
 
@@ -126,10 +122,9 @@ START_TEST(a_member_with_another_id_has_another_place)
     ck_assert_str_eq(letters(&s), "acdefk");
     ck_assert_uint_eq(core_members_hash(s.core), sum_of("acdefk"));
 }
-END_TEST
 
 /* The invariants are walked after each: the last who came are told of first. */
-START_TEST(who_is_forgotten_is_no_news_any_more)
+TEST(who_is_forgotten_is_no_news_any_more)
 {
     s.opts.nodes_max = 40;
     solo_start(&s, solo_voters(s.opts.nodes_max));
@@ -139,20 +134,5 @@ START_TEST(who_is_forgotten_is_no_news_any_more)
     }
     ck_assert_uint_eq(s.core->members.n, 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/members");
-    TCase *tc = tcase_create("members");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, who_knows_the_same_nodes_shows_the_same_number_in_whatever_order_they_came);
-    tcase_add_test(tc, one_that_is_forgotten_is_no_member_and_one_that_gossip_names_is);
-    tcase_add_test(tc, a_handshake_is_no_member_until_it_says_who_it_is);
-    tcase_add_test(tc, after_reset_hard_a_core_knows_itself_alone_by_its_new_id);
-    tcase_add_test(tc, a_member_with_another_id_has_another_place);
-    tcase_add_test(tc, who_is_forgotten_is_no_news_any_more);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

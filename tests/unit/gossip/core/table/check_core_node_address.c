@@ -14,7 +14,7 @@ static const char *const ips[] = {
 enum { IPS_N = sizeof(ips) / sizeof(ips[0]) };
 
 /* The second half of the cases uses a fleet member, which has no cached gossip entries. */
-START_TEST(an_address_replaces_any_other_in_the_table_and_in_gossip)
+TEST(an_address_replaces_any_other_in_the_table_and_in_gossip, .loops = 2 * IPS_N)
 {
     static struct world w;
     char padded[HS_IP_LEN] = {0};
@@ -43,14 +43,4 @@ START_TEST(an_address_replaces_any_other_in_the_table_and_in_gossip)
         ck_assert_uint_eq(hs_get16(entry + HS_G_CPORT), 6);
     }
     world_fini(&w);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("core_node_address");
-    TCase *t = tcase_create("all");
-    tcase_add_loop_test(t, an_address_replaces_any_other_in_the_table_and_in_gossip, 0, 2 * IPS_N);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

@@ -114,7 +114,7 @@ static void pong(uint32_t from)
         arrive(from, HS_MSG_PONG, cold_of(s.core, from)->outbound, tables[0]);
 }
 
-START_TEST(only_a_newer_pong_reaches_the_owner)
+TEST(only_a_newer_pong_reaches_the_owner)
 {
     pong(2);
     pong(3);
@@ -125,9 +125,8 @@ START_TEST(only_a_newer_pong_reaches_the_owner)
     ck_assert_uint_eq(ping(1), 1);
     ck_assert_uint_eq(s.core->cache.summaries[s.core->hot[3].cache_pos].pong_s, now_s());
 }
-END_TEST
 
-START_TEST(a_table_from_before_a_report_does_not_hide_its_withdrawal)
+TEST(a_table_from_before_a_report_does_not_hide_its_withdrawal)
 {
     split_publish(s.core, &tables[0]);
     entry(2, HS_NODE_MASTER | HS_NODE_PFAIL, 0);
@@ -137,9 +136,8 @@ START_TEST(a_table_from_before_a_report_does_not_hide_its_withdrawal)
     ck_assert_uint_eq(ping(1), 0);
     ck_assert_uint_eq(core_report_peek(s.core, 2), 0);
 }
-END_TEST
 
-START_TEST(the_same_suspects_are_applied_once_per_span)
+TEST(the_same_suspects_are_applied_once_per_span)
 {
     suspects[1] = 1U << 2 | 1U << 3;
     ping(1);
@@ -154,9 +152,8 @@ START_TEST(the_same_suspects_are_applied_once_per_span)
     suspects[1] = 1U << 2;
     ck_assert_uint_eq(ping(1), 0);
 }
-END_TEST
 
-START_TEST(a_table_from_before_a_removal_does_not_hide_the_node)
+TEST(a_table_from_before_a_removal_does_not_hide_the_node)
 {
     split_publish(s.core, &tables[0]);
     s.conf.blacklist_ttl_s = 0;
@@ -167,10 +164,9 @@ START_TEST(a_table_from_before_a_removal_does_not_hide_the_node)
     ping(1);
     ck_assert_uint_ne(core_index_find(s.core, solo_id(2).hex), NIL16);
 }
-END_TEST
 
 /* The last node takes the sender's slot, so the number of voters stays the same. */
-START_TEST(the_same_suspects_withdraw_the_reports_of_a_former_voter)
+TEST(the_same_suspects_withdraw_the_reports_of_a_former_voter)
 {
     struct hs_slot_range last = {NODES - 1, NODES - 1};
 
@@ -187,9 +183,8 @@ START_TEST(the_same_suspects_withdraw_the_reports_of_a_former_voter)
     ping(1);
     ck_assert_uint_eq(core_report_peek(s.core, 2), 0);
 }
-END_TEST
 
-START_TEST(the_same_suspects_complete_a_quorum_as_soon_as_a_stall_is_over)
+TEST(the_same_suspects_complete_a_quorum_as_soon_as_a_stall_is_over)
 {
     pass(SPAN_MS - s.now.mono.ms % SPAN_MS);
     s.core->pause.pfail_after = s.now.mono.ms + SPAN_MS / 2;
@@ -205,9 +200,8 @@ START_TEST(the_same_suspects_complete_a_quorum_as_soon_as_a_stall_is_over)
     ping(SENDERS);
     ck_assert(has_flag(s.core, NODES - 1, HS_NODE_FAIL));
 }
-END_TEST
 
-START_TEST(a_table_is_due_after_2048_avoidable_entries_within_a_second)
+TEST(a_table_is_due_after_2048_avoidable_entries_within_a_second, .loops = 2)
 {
     static const struct {
         int64_t pause_ms;
@@ -226,7 +220,6 @@ START_TEST(a_table_is_due_after_2048_avoidable_entries_within_a_second)
     split_publish(s.core, &tables[0]);
     ck_assert(!hs_core_table_due(s.core));
 }
-END_TEST
 
 /* ---- random histories ---- */
 
@@ -309,7 +302,13 @@ static void random_event(void)
         hs_core_check(s.core);
 }
 
-START_TEST(a_table_of_any_age_gives_the_result_of_reading_everything)
+static int seeds_n(void)
+{
+    const char *seeds = getenv("HS_SEEDS");
+    return seeds != NULL ? (int)strtol(seeds, NULL, 10) : 8;
+}
+
+TEST(a_table_of_any_age_gives_the_result_of_reading_everything, .loops = seeds_n())
 {
     enum { EVENTS = 6000 };
 
@@ -320,24 +319,5 @@ START_TEST(a_table_of_any_age_gives_the_result_of_reading_everything)
     ck_assert_uint_gt(unchanged(), entries / 20);
     ck_assert_uint_lt(unchanged(), entries - entries / 20);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/parse_table");
-    TCase *tc = tcase_create("parse_table");
-    const char *seeds = getenv("HS_SEEDS");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, only_a_newer_pong_reaches_the_owner);
-    tcase_add_test(tc, a_table_from_before_a_report_does_not_hide_its_withdrawal);
-    tcase_add_test(tc, the_same_suspects_are_applied_once_per_span);
-    tcase_add_test(tc, a_table_from_before_a_removal_does_not_hide_the_node);
-    tcase_add_test(tc, the_same_suspects_withdraw_the_reports_of_a_former_voter);
-    tcase_add_test(tc, the_same_suspects_complete_a_quorum_as_soon_as_a_stall_is_over);
-    tcase_add_loop_test(tc, a_table_is_due_after_2048_avoidable_entries_within_a_second, 0, 2);
-    tcase_add_loop_test(tc, a_table_of_any_age_gives_the_result_of_reading_everything, 0,
-                        seeds == NULL ? 8 : (int)strtol(seeds, NULL, 10));
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

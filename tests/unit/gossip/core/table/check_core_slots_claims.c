@@ -65,7 +65,7 @@ static enum hs_cmd_err slots(int i, enum hs_cmd_type type, const struct hs_slot_
     return w.node[i].err;
 }
 
-START_TEST(slots_are_checked_in_order_before_anything_changes)
+TEST(slots_are_checked_in_order_before_anything_changes)
 {
     struct hs_slot_range free_one = {5, 5}, taken[] = {{1, 1}, {6000, 6000}};
     ck_assert_int_eq(slots(0, HS_CMD_DELSLOTS, &free_one, 1, false), HS_CMD_OK);
@@ -80,9 +80,8 @@ START_TEST(slots_are_checked_in_order_before_anything_changes)
     ck_assert_int_eq(slots(0, HS_CMD_ADDSLOTS, &free_one, 1, false), HS_CMD_OK);
     ck_assert_uint_eq(core(0)->slots.owner[5], SELF);
 }
-END_TEST
 
-START_TEST(a_slot_given_away_and_taken_moves_everywhere_with_a_new_epoch)
+TEST(a_slot_given_away_and_taken_moves_everywhere_with_a_new_epoch)
 {
     uint64_t epoch = core(3)->current_epoch;
     ck_assert_int_eq(setslot(3, HS_CMD_SETSLOT_IMPORTING, 7, 0), HS_CMD_OK);
@@ -97,9 +96,8 @@ START_TEST(a_slot_given_away_and_taken_moves_everywhere_with_a_new_epoch)
     ck_assert_uint_eq(core(3)->slots.importing_n, 0);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(setslot_refuses_what_makes_no_sense)
+TEST(setslot_refuses_what_makes_no_sense)
 {
     ck_assert_int_eq(setslot(0, HS_CMD_SETSLOT_MIGRATING, 6000, 1), HS_CMD_ERR_NOT_OWNER);
     ck_assert_int_eq(setslot(0, HS_CMD_SETSLOT_IMPORTING, 6, 1), HS_CMD_ERR_ALREADY_OWNER);
@@ -111,7 +109,6 @@ START_TEST(setslot_refuses_what_makes_no_sense)
     world_command(&w, 0, cmd);
     ck_assert_int_eq(w.node[0].err, HS_CMD_ERR_UNKNOWN_NODE);
 }
-END_TEST
 
 static void replicate(int i, int master)
 {
@@ -120,7 +117,7 @@ static void replicate(int i, int master)
     world_command(&w, i, cmd);
 }
 
-START_TEST(a_replica_is_known_as_such_everywhere)
+TEST(a_replica_is_known_as_such_everywhere)
 {
     replicate(3, 1);
     ck_assert_int_eq(w.node[3].err, HS_CMD_OK);
@@ -138,18 +135,16 @@ START_TEST(a_replica_is_known_as_such_everywhere)
     ck_assert_int_eq(w.node[3].err, HS_CMD_ERR_REPLICATE_MYSELF);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(unchanged_claims_cost_one_comparison)
+TEST(unchanged_claims_cost_one_comparison)
 {
     uint64_t walked = core(0)->counters[COUNT_claims_walked];
     world_run(&w, 20000);
     ck_assert_uint_eq(core(0)->counters[COUNT_claims_walked], walked);
     ck_assert_uint_gt(core(0)->counters[COUNT_claims_unchanged], 20);
 }
-END_TEST
 
-START_TEST(a_master_that_missed_the_change_is_told_who_owns_its_slots_now)
+TEST(a_master_that_missed_the_change_is_told_who_owns_its_slots_now)
 {
     w.node[1].deaf = true;
     world_run(&w, 100);
@@ -172,9 +167,8 @@ START_TEST(a_master_that_missed_the_change_is_told_who_owns_its_slots_now)
     ck_assert_uint_gt(updates, 0);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(an_equal_epoch_takes_nothing)
+TEST(an_equal_epoch_takes_nothing)
 {
     uint8_t bitmap[HS_SLOTS_BYTES] = {0};
     uint16_t three = world_find(&w, 0, 3);
@@ -186,9 +180,8 @@ START_TEST(an_equal_epoch_takes_nothing)
     core_claim(core(0), three, epoch + 1, bitmap);
     ck_assert_int_eq(owner_in(0, 6000), 3);
 }
-END_TEST
 
-START_TEST(a_slot_its_owner_no_longer_claims_is_anybodys)
+TEST(a_slot_its_owner_no_longer_claims_is_anybodys)
 {
     uint8_t bitmap[HS_SLOTS_BYTES] = {0};
     uint16_t one = world_find(&w, 0, 1), three = world_find(&w, 0, 3);
@@ -200,9 +193,8 @@ START_TEST(a_slot_its_owner_no_longer_claims_is_anybodys)
     core_claim(core(0), three, 0, bitmap); /* until somebody asks, whatever the epoch */
     ck_assert_int_eq(owner_in(0, 6000), 3);
 }
-END_TEST
 
-START_TEST(bumping_the_newest_epoch_changes_nothing)
+TEST(bumping_the_newest_epoch_changes_nothing)
 {
     struct hs_cmd bump = {.type = HS_CMD_BUMPEPOCH};
     world_command(&w, 0, bump);
@@ -211,9 +203,8 @@ START_TEST(bumping_the_newest_epoch_changes_nothing)
     ck_assert_int_eq(w.node[0].err, HS_CMD_ERR_STILL);
     ck_assert_int_eq(w.node[0].number, first);
 }
-END_TEST
 
-START_TEST(a_config_epoch_is_set_only_on_a_lone_new_node)
+TEST(a_config_epoch_is_set_only_on_a_lone_new_node)
 {
     struct hs_cmd set = {.type = HS_CMD_SET_CONFIG_EPOCH, .epoch = 9};
     world_command(&w, 0, set);
@@ -225,7 +216,6 @@ START_TEST(a_config_epoch_is_set_only_on_a_lone_new_node)
     world_command(&w, i, set);
     ck_assert_int_eq(w.node[i].err, HS_CMD_ERR_EPOCH_SET);
 }
-END_TEST
 
 /* ---- durability ---- */
 
@@ -240,7 +230,7 @@ static void watch_epochs(struct world *world, int from, int to, const struct hs_
         largest_epoch_seen = epoch;
 }
 
-START_TEST(a_new_epoch_leaves_only_when_it_is_on_disk)
+TEST(a_new_epoch_leaves_only_when_it_is_on_disk)
 {
     largest_epoch_seen = 0;
     w.tap = watch_epochs;
@@ -257,7 +247,6 @@ START_TEST(a_new_epoch_leaves_only_when_it_is_on_disk)
     ck_assert_uint_gt(largest_epoch_seen, before);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
 static uint64_t told[WORLD_MAX];
 
@@ -270,7 +259,7 @@ static void watch_current_epochs(struct world *world, int from, int to, const st
     told[from] = epoch;
 }
 
-START_TEST(a_current_epoch_once_told_is_not_taken_back)
+TEST(a_current_epoch_once_told_is_not_taken_back)
 {
     memset(told, 0, sizeof(told));
     w.tap = watch_current_epochs;
@@ -281,7 +270,6 @@ START_TEST(a_current_epoch_once_told_is_not_taken_back)
     world_run(&w, 10000);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
 /* ---- votes ---- */
 
@@ -326,7 +314,7 @@ static void make_failed_master(void)
     ck_assert(has_flag(core(0), cold_of(core(0), world_find(&w, 0, 3))->master, HS_NODE_FAIL));
 }
 
-START_TEST(a_vote_is_given_once_per_epoch_and_master)
+TEST(a_vote_is_given_once_per_epoch_and_master)
 {
     make_failed_master();
     uint64_t epoch = core(0)->current_epoch + 1;
@@ -337,10 +325,9 @@ START_TEST(a_vote_is_given_once_per_epoch_and_master)
     ck_assert_int_eq(ask(epoch - 1, 0), HS_REFUSAL_OLD_EPOCH);
     ck_assert_int_eq(ask(epoch, 0), HS_REFUSAL_NONE);
 }
-END_TEST
 
 /* Valkey's voters have no pause between votes about one master from 8.1 on. */
-START_TEST(the_pause_between_votes_is_that_of_the_candidates_family)
+TEST(the_pause_between_votes_is_that_of_the_candidates_family)
 {
     static const struct {
         uint16_t family;
@@ -362,9 +349,8 @@ START_TEST(the_pause_between_votes_is_that_of_the_candidates_family)
     }
     family = HS_NODE_LIGHT;
 }
-END_TEST
 
-START_TEST(no_vote_against_a_master_that_works_unless_it_is_forced)
+TEST(no_vote_against_a_master_that_works_unless_it_is_forced)
 {
     replicate(3, 1);
     world_run(&w, 3000);
@@ -372,18 +358,16 @@ START_TEST(no_vote_against_a_master_that_works_unless_it_is_forced)
     ck_assert_int_eq(ask(epoch, 0), HS_REFUSAL_MASTER_NOT_FAILED);
     ck_assert_int_eq(ask(epoch, HS_MFLAG_FORCEACK), HS_REFUSAL_NONE);
 }
-END_TEST
 
-START_TEST(no_vote_for_a_master_or_by_one_without_slots)
+TEST(no_vote_for_a_master_or_by_one_without_slots)
 {
     uint64_t epoch = core(0)->current_epoch + 1;
     ck_assert_int_eq(ask(epoch, HS_MFLAG_FORCEACK), HS_REFUSAL_NOT_A_REPLICA);
     world_command(&w, 0, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     ck_assert_int_eq(ask(epoch, HS_MFLAG_FORCEACK), HS_REFUSAL_NOT_A_VOTER);
 }
-END_TEST
 
-START_TEST(no_vote_for_a_candidate_that_knows_old_owners)
+TEST(no_vote_for_a_candidate_that_knows_old_owners)
 {
     make_failed_master();
     struct hs_core *c = core(0);
@@ -391,7 +375,6 @@ START_TEST(no_vote_for_a_candidate_that_knows_old_owners)
     core_node_epoch(c, cold_of(c, world_find(&w, 0, 3))->master, c->current_epoch + 5);
     ck_assert_int_eq(ask(c->current_epoch, 0), HS_REFUSAL_SLOT_EPOCH);
 }
-END_TEST
 
 static uint32_t acks;
 
@@ -402,7 +385,7 @@ static void watch_acks(struct world *world, int from, int to, const struct hs_vi
     acks += from == 0 && v->type == HS_MSG_AUTH_ACK;
 }
 
-START_TEST(a_vote_leaves_only_when_it_is_on_disk)
+TEST(a_vote_leaves_only_when_it_is_on_disk)
 {
     make_failed_master();
     acks = 0;
@@ -419,36 +402,5 @@ START_TEST(a_vote_leaves_only_when_it_is_on_disk)
     world_restart(&w, 0);
     ck_assert_uint_eq(core(0)->vote.last_epoch, voted);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/slots_claims");
-    TCase *tc = tcase_create("slots"), *votes = tcase_create("votes");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, slots_are_checked_in_order_before_anything_changes);
-    tcase_add_test(tc, a_slot_given_away_and_taken_moves_everywhere_with_a_new_epoch);
-    tcase_add_test(tc, setslot_refuses_what_makes_no_sense);
-    tcase_add_test(tc, a_replica_is_known_as_such_everywhere);
-    tcase_add_test(tc, unchanged_claims_cost_one_comparison);
-    tcase_add_test(tc, a_master_that_missed_the_change_is_told_who_owns_its_slots_now);
-    tcase_add_test(tc, an_equal_epoch_takes_nothing);
-    tcase_add_test(tc, a_slot_its_owner_no_longer_claims_is_anybodys);
-    tcase_add_test(tc, bumping_the_newest_epoch_changes_nothing);
-    tcase_add_test(tc, a_config_epoch_is_set_only_on_a_lone_new_node);
-    tcase_add_test(tc, a_new_epoch_leaves_only_when_it_is_on_disk);
-    tcase_add_test(tc, a_current_epoch_once_told_is_not_taken_back);
-    tcase_add_checked_fixture(votes, setup, teardown);
-    tcase_set_timeout(votes, 120);
-    tcase_add_test(votes, a_vote_is_given_once_per_epoch_and_master);
-    tcase_add_test(votes, the_pause_between_votes_is_that_of_the_candidates_family);
-    tcase_add_test(votes, no_vote_against_a_master_that_works_unless_it_is_forced);
-    tcase_add_test(votes, no_vote_for_a_master_or_by_one_without_slots);
-    tcase_add_test(votes, no_vote_for_a_candidate_that_knows_old_owners);
-    tcase_add_test(votes, a_vote_leaves_only_when_it_is_on_disk);
-    suite_add_tcase(s, tc);
-    suite_add_tcase(s, votes);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

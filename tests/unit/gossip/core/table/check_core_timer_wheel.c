@@ -17,7 +17,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(the_wheels_next_tick_is_the_first_that_has_somebody)
+TEST(the_wheels_next_tick_is_the_first_that_has_somebody)
 {
     struct hs_prng prng;
 
@@ -39,11 +39,10 @@ START_TEST(the_wheels_next_tick_is_the_first_that_has_somebody)
         ck_assert_int_eq(core_wheel_next(s.core, limit), expected);
     }
 }
-END_TEST
 
 /* Of 200 that are dead and refuse at once, so that they are soon due again, a tick has
  * places for 11. */
-START_TEST(nobody_is_tried_again_before_all_were_tried_once)
+TEST(nobody_is_tried_again_before_all_were_tried_once)
 {
     enum { DEAD = 200 };
     uint32_t tried_n = 0;
@@ -70,9 +69,8 @@ START_TEST(nobody_is_tried_again_before_all_were_tried_once)
         }
     }
 }
-END_TEST
 
-START_TEST(the_next_tick_is_when_the_next_node_is_due)
+TEST(the_next_tick_is_when_the_next_node_is_due)
 {
     solo_start(&s, solo_topo(2));
     for (uint16_t slot = 0; slot < 200; slot++) { /* over all words of the wheel's bits */
@@ -86,9 +84,8 @@ START_TEST(the_next_tick_is_when_the_next_node_is_due)
         s.core->wheel.at += TICK_MS;
     }
 }
-END_TEST
 
-START_TEST(a_monitor_does_not_poll_the_state_of_a_cluster_without_voters)
+TEST(a_monitor_does_not_poll_the_state_of_a_cluster_without_voters)
 {
     s.conf.is_monitor = true;
     solo_start(&s, solo_topo(1));
@@ -96,18 +93,5 @@ START_TEST(a_monitor_does_not_poll_the_state_of_a_cluster_without_voters)
     ck_assert(!s.core->state.ok);
     ck_assert_int_gt(hs_core_next_tick(s.core).ms, s.now.mono.ms + TICK_MS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/wheel");
-    TCase *tc = tcase_create("wheel");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, the_wheels_next_tick_is_the_first_that_has_somebody);
-    tcase_add_test(tc, nobody_is_tried_again_before_all_were_tried_once);
-    tcase_add_test(tc, the_next_tick_is_when_the_next_node_is_due);
-    tcase_add_test(tc, a_monitor_does_not_poll_the_state_of_a_cluster_without_voters);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

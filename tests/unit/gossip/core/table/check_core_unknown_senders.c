@@ -15,7 +15,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(of_too_many_strangers_the_quietest_is_forgotten)
+TEST(of_too_many_strangers_the_quietest_is_forgotten)
 {
     uint32_t most = sizeof(s.core->strangers) / sizeof(s.core->strangers[0]);
     struct hs_hdr h = solo_hdr(1);
@@ -38,9 +38,8 @@ START_TEST(of_too_many_strangers_the_quietest_is_forgotten)
     for (uint32_t i = 0; i < most; i++)
         ck_assert(memcmp(s.core->strangers[i].id.hex, "01", 2) != 0);
 }
-END_TEST
 
-START_TEST(a_stranger_without_a_bus_port_is_answered_and_not_dialed)
+TEST(a_stranger_without_a_bus_port_is_answered_and_not_dialed)
 {
     struct hs_hdr h = solo_hdr(9);
 
@@ -53,16 +52,5 @@ START_TEST(a_stranger_without_a_bus_port_is_answered_and_not_dialed)
     solo_ping(&s, solo_accept(&s), HS_MSG_MEET, &h, NULL);
     ck_assert_uint_eq(s.core->nodes_n, 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/strangers");
-    TCase *tc = tcase_create("strangers");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, of_too_many_strangers_the_quietest_is_forgotten);
-    tcase_add_test(tc, a_stranger_without_a_bus_port_is_answered_and_not_dialed);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -74,7 +74,7 @@ static uint32_t answer_with(uint32_t digest_nodes, enum shown shown, uint8_t *fr
     return v.len;
 }
 
-START_TEST(only_who_shows_the_same_members_in_a_large_cluster_gets_a_digest)
+TEST(only_who_shows_the_same_members_in_a_large_cluster_gets_a_digest, .loops = ROWS(peers))
 {
     static uint8_t plain[SOLO_FRAME_MAX], frame[SOLO_FRAME_MAX];
     uint32_t plain_len = answer_with(0, NOTHING, plain);
@@ -99,9 +99,8 @@ START_TEST(only_who_shows_the_same_members_in_a_large_cluster_gets_a_digest)
         ck_assert_mem_eq(frame, plain, len);
     }
 }
-END_TEST
 
-START_TEST(who_shows_other_members_hears_of_a_dead_node_that_no_section_names)
+TEST(who_shows_other_members_hears_of_a_dead_node_that_no_section_names)
 {
     const uint16_t dead = 3;
     static uint8_t frame[SOLO_FRAME_MAX];
@@ -124,7 +123,6 @@ START_TEST(who_shows_other_members_hears_of_a_dead_node_that_no_section_names)
     ck_assert_uint_eq(named[GOSSIP_FULL] + named[GOSSIP_WITH_DIGEST], 0);
     ck_assert_uint_gt(named[GOSSIP_MEMBERS_DIFFER], 0);
 }
-END_TEST
 
 static bool ping_has_digest(void)
 {
@@ -135,7 +133,7 @@ static bool ping_has_digest(void)
 }
 
 /* The host may run another version since the last connection ended. */
-START_TEST(on_a_new_connection_a_peer_has_to_show_its_members_first)
+TEST(on_a_new_connection_a_peer_has_to_show_its_members_first)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -153,11 +151,10 @@ START_TEST(on_a_new_connection_a_peer_has_to_show_its_members_first)
     solo_connect(&s, 1);
     ck_assert(!ping_has_digest());
 }
-END_TEST
 
 /* ---- what ---- */
 
-START_TEST(a_digest_says_when_each_answered_last_and_nothing_of_who_is_not_well)
+TEST(a_digest_says_when_each_answered_last_and_nothing_of_who_is_not_well)
 {
     static const uint16_t ages[NODES] = {NONE, 3, NONE, NONE, NONE, 8};
     struct hs_topo *boot = solo_topo(NODES);
@@ -183,9 +180,8 @@ START_TEST(a_digest_says_when_each_answered_last_and_nothing_of_who_is_not_well)
                           ages[i]);
     }
 }
-END_TEST
 
-START_TEST(who_never_answered_or_not_for_a_day_is_not_told_of)
+TEST(who_never_answered_or_not_for_a_day_is_not_told_of)
 {
     uint8_t digest[SOLO_FRAME_MAX];
 
@@ -201,9 +197,8 @@ START_TEST(who_never_answered_or_not_for_a_day_is_not_told_of)
     ck_assert_uint_eq(hs_get16(digest + HS_X_DATA + HS_X_DIGEST_ENTRIES + 4), NONE);
     ck_assert_uint_eq(hs_get16(digest + HS_X_DATA + HS_X_DIGEST_ENTRIES + 8), NONE);
 }
-END_TEST
 
-START_TEST(a_digest_ends_with_the_last_member)
+TEST(a_digest_ends_with_the_last_member)
 {
     const uint32_t len = HS_X_DATA + HS_X_DIGEST_ENTRIES + 4 * HS_DIGEST_ENTRY_LEN;
     uint8_t digest[SOLO_FRAME_MAX] = {0};
@@ -214,7 +209,6 @@ START_TEST(a_digest_ends_with_the_last_member)
     ck_assert_uint_eq(hs_wire_ext_digest_len(4), len);
     ck_assert_uint_eq(digest[len], 77);
 }
-END_TEST
 
 /* What a PONG with that header makes of the number for node 1. */
 static uint16_t said(const struct hs_hdr *h, struct hs_link l)
@@ -223,7 +217,7 @@ static uint16_t said(const struct hs_hdr *h, struct hs_link l)
     return s.core->cache.summaries[s.core->hot[1].cache_pos].header_fingerprint;
 }
 
-START_TEST(role_epoch_and_slots_have_a_number_that_time_does_not_change)
+TEST(role_epoch_and_slots_have_a_number_that_time_does_not_change)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_node_id master = solo_id(2);
@@ -254,7 +248,6 @@ START_TEST(role_epoch_and_slots_have_a_number_that_time_does_not_change)
     h.state = 1;
     ck_assert_uint_eq(said(&h, to), numbers[4]);
 }
-END_TEST
 
 /* ---- in whatever order the gossip cache is ---- */
 
@@ -272,7 +265,7 @@ static struct hs_topo *many(void)
     return boot;
 }
 
-START_TEST(a_cache_in_disorder_says_the_same_as_one_in_order)
+TEST(a_cache_in_disorder_says_the_same_as_one_in_order)
 {
     static uint8_t before[HS_X_DATA + 8 + (MANY + 1) * HS_DIGEST_ENTRY_LEN], after[sizeof(before)];
 
@@ -298,7 +291,6 @@ START_TEST(a_cache_in_disorder_says_the_same_as_one_in_order)
         ck_assert_uint_eq(hs_get16(entry + 2), ix);
     }
 }
-END_TEST
 
 /* A digest in which everybody answered, each another time ago; in order the gossip cache is read
  * in long runs, in disorder member by member. Returns its entries. */
@@ -338,16 +330,15 @@ static void read_it(void)
     core_digest_read(s.core, 1, &m, &ext);
 }
 
-START_TEST(everybodys_news_are_taken_in_whatever_order_the_cache_is)
+TEST(everybodys_news_are_taken_in_whatever_order_the_cache_is, .loops = 2)
 {
     told_of_many(_i != 0);
     read_it();
     for (uint16_t i = 2; i < MANY; i++)
         ck_assert_int_eq(pong_at(s.core, i), s.now.mono.ms - 1000 * i);
 }
-END_TEST
 
-START_TEST(one_that_changed_is_found_at_any_place_of_a_run)
+TEST(one_that_changed_is_found_at_any_place_of_a_run, .from = 100, .loops = 104)
 {
     uint8_t *entries = told_of_many(true);
     uint16_t ix = s.core->members.nodes[_i];
@@ -357,25 +348,5 @@ START_TEST(one_that_changed_is_found_at_any_place_of_a_run)
     ck_assert_uint_eq(s.core->ping_queue.n, 1);
     ck_assert_uint_eq(s.core->ping_queue.nodes[0], ix);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/digest");
-    TCase *tc = tcase_create("digest");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, only_who_shows_the_same_members_in_a_large_cluster_gets_a_digest, 0,
-                        sizeof(peers) / sizeof(peers[0]));
-    tcase_add_test(tc, who_shows_other_members_hears_of_a_dead_node_that_no_section_names);
-    tcase_add_test(tc, on_a_new_connection_a_peer_has_to_show_its_members_first);
-    tcase_add_test(tc, a_digest_says_when_each_answered_last_and_nothing_of_who_is_not_well);
-    tcase_add_test(tc, who_never_answered_or_not_for_a_day_is_not_told_of);
-    tcase_add_test(tc, a_digest_ends_with_the_last_member);
-    tcase_add_test(tc, role_epoch_and_slots_have_a_number_that_time_does_not_change);
-    tcase_add_test(tc, a_cache_in_disorder_says_the_same_as_one_in_order);
-    tcase_add_loop_test(tc, everybodys_news_are_taken_in_whatever_order_the_cache_is, 0, 2);
-    tcase_add_loop_test(tc, one_that_changed_is_found_at_any_place_of_a_run, 100, 104);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

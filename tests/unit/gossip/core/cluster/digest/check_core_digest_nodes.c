@@ -15,7 +15,7 @@ static const struct {
     bool digests;
 } sizes[] = {{40, 39, false}, {40, 40, true}, {1, 1, true}, {0, 40, false}};
 
-START_TEST(digests_begin_with_as_many_members_as_asked)
+TEST(digests_begin_with_as_many_members_as_asked, .loops = ROWS(sizes))
 {
     solo_init(&s);
     s.opts =
@@ -25,16 +25,5 @@ START_TEST(digests_begin_with_as_many_members_as_asked)
     ck_assert_int_eq(core_digests(s.core), sizes[_i].digests);
     ck_assert_int_eq(core_members_hash(s.core) != 0, sizes[_i].digests);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/digest_nodes");
-    TCase *tc = tcase_create("digest_nodes");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, digests_begin_with_as_many_members_as_asked, 0,
-                        sizeof(sizes) / sizeof(sizes[0]));
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

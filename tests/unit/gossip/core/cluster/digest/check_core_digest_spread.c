@@ -109,7 +109,7 @@ static bool names(const struct hs_view *v, const struct hs_node_id *id)
 
 /* ---- how much ---- */
 
-START_TEST(the_first_message_on_a_connection_and_its_answer_tell_of_a_few)
+TEST(the_first_message_on_a_connection_and_its_answer_tell_of_a_few)
 {
     start_as(0);
     connect_all();
@@ -127,9 +127,8 @@ START_TEST(the_first_message_on_a_connection_and_its_answer_tell_of_a_few)
         s.now.mono.ms++;
     }
 }
-END_TEST
 
-START_TEST(who_asks_without_a_digest_is_answered_without_one)
+TEST(who_asks_without_a_digest_is_answered_without_one)
 {
     struct hs_hdr h;
     struct hs_link from = node_2_calls(&h);
@@ -141,9 +140,8 @@ START_TEST(who_asks_without_a_digest_is_answered_without_one)
     ck_assert(!has_digest(&v));
     ck_assert_uint_eq(v.gossip_n, FEW);
 }
-END_TEST
 
-START_TEST(a_stock_servers_ping_is_answered_as_the_protocol_has_it)
+TEST(a_stock_servers_ping_is_answered_as_the_protocol_has_it)
 {
     struct hs_hdr h;
     struct hs_link from = node_2_calls(&h);
@@ -153,9 +151,8 @@ START_TEST(a_stock_servers_ping_is_answered_as_the_protocol_has_it)
         ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).gossip_n, FULL);
     }
 }
-END_TEST
 
-START_TEST(so_many_messages_in_a_tick_tell_a_lot)
+TEST(so_many_messages_in_a_tick_tell_a_lot)
 {
     struct hs_hdr h;
     struct hs_link from = node_2_calls(&h);
@@ -175,9 +172,8 @@ START_TEST(so_many_messages_in_a_tick_tell_a_lot)
         s.now.mono.ms = (s.now.mono.ms / TICK_MS + 1) * TICK_MS;
     }
 }
-END_TEST
 
-START_TEST(a_stranger_that_knows_all_of_us_needs_to_hear_of_few)
+TEST(a_stranger_that_knows_all_of_us_needs_to_hear_of_few)
 {
     start_as(0);
     connect_all();
@@ -196,11 +192,10 @@ START_TEST(a_stranger_that_knows_all_of_us_needs_to_hear_of_few)
     }
     ck_assert_uint_eq(s.core->counters[COUNT_pings_short], 0); /* members lose nothing by it */
 }
-END_TEST
 
 /* ---- what ---- */
 
-START_TEST(who_knows_others_hears_of_who_came_last)
+TEST(who_knows_others_hears_of_who_came_last)
 {
     struct hs_hdr h;
     struct hs_link from = node_2_calls(&h);
@@ -225,7 +220,6 @@ START_TEST(who_knows_others_hears_of_who_came_last)
     struct hs_view v = solo_msg(&s, HS_MSG_PONG, 0);
     ck_assert(!names(&v, &g.id));
 }
-END_TEST
 
 /* ---- who is asked ---- */
 
@@ -253,7 +247,7 @@ static void all_answer(void)
 }
 
 /* Whom members 7 and 50 ask in a second is as many places behind them. */
-START_TEST(everybody_is_asked_by_one_in_every_second)
+TEST(everybody_is_asked_by_one_in_every_second)
 {
     static const uint32_t selves[] = {7, 50};
     uint32_t places[2][10], others = 0;
@@ -279,9 +273,8 @@ START_TEST(everybody_is_asked_by_one_in_every_second)
     ck_assert_uint_ge(others, 8);
     solo_start(&s, solo_topo(1));
 }
-END_TEST
 
-START_TEST(who_shows_other_members_is_a_reason_to_ask_somebody)
+TEST(who_shows_other_members_is_a_reason_to_ask_somebody)
 {
     start_as(0);
     connect_all();
@@ -303,11 +296,10 @@ START_TEST(who_shows_other_members_is_a_reason_to_ask_somebody)
         ck_assert(odd ? asked >= 3 : asked == 0);
     }
 }
-END_TEST
 
 /* Somebody knows a node for good that nobody else knows: 128 times, and then only as often
  * as a second has passed. */
-START_TEST(whom_we_miss_is_not_asked_for_forever)
+TEST(whom_we_miss_is_not_asked_for_forever)
 {
     uint32_t asked = 0;
 
@@ -324,7 +316,6 @@ START_TEST(whom_we_miss_is_not_asked_for_forever)
     ck_assert_uint_ge(asked, 100);
     ck_assert_uint_le(asked, 128);
 }
-END_TEST
 
 /* Node 2 says that node 3 answered so long ago, and has changed; we have heard from that
  * one 5 s ago. */
@@ -337,7 +328,7 @@ static const struct {
                {9, true, false},
                {0xffff, true, false}};
 
-START_TEST(who_is_said_to_have_changed_since_we_heard_from_it_is_asked)
+TEST(who_is_said_to_have_changed_since_we_heard_from_it_is_asked, .loops = ROWS(changes))
 {
     start_as(0);
     connect_all();
@@ -354,25 +345,5 @@ START_TEST(who_is_said_to_have_changed_since_we_heard_from_it_is_asked)
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(solo_pings_to(&s, 3), changes[_i].asked);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/digest_spread");
-    TCase *tc = tcase_create("digest_spread");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, the_first_message_on_a_connection_and_its_answer_tell_of_a_few);
-    tcase_add_test(tc, who_asks_without_a_digest_is_answered_without_one);
-    tcase_add_test(tc, a_stock_servers_ping_is_answered_as_the_protocol_has_it);
-    tcase_add_test(tc, so_many_messages_in_a_tick_tell_a_lot);
-    tcase_add_test(tc, a_stranger_that_knows_all_of_us_needs_to_hear_of_few);
-    tcase_add_test(tc, who_knows_others_hears_of_who_came_last);
-    tcase_add_test(tc, everybody_is_asked_by_one_in_every_second);
-    tcase_add_test(tc, who_shows_other_members_is_a_reason_to_ask_somebody);
-    tcase_add_test(tc, whom_we_miss_is_not_asked_for_forever);
-    tcase_add_loop_test(tc, who_is_said_to_have_changed_since_we_heard_from_it_is_asked, 0,
-                        sizeof(changes) / sizeof(changes[0]));
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

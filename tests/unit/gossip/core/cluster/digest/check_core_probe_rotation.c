@@ -97,7 +97,7 @@ static const struct {
     uint32_t node_timeout_ms, asked; /* in 5 s */
 } rhythms[] = {{15000, 5}, {5000, 5}, {1000, 25}, {500, 50}, {200, 50}};
 
-START_TEST(a_short_node_timeout_has_more_turns_and_no_more_digests)
+TEST(a_short_node_timeout_has_more_turns_and_no_more_digests, .loops = ROWS(rhythms))
 {
     uint32_t whole = 0;
 
@@ -111,9 +111,8 @@ START_TEST(a_short_node_timeout_has_more_turns_and_no_more_digests)
     ck_assert_uint_ge(whole, 4);
     ck_assert_uint_le(whole, 6);
 }
-END_TEST
 
-START_TEST(servers_of_other_kinds_are_asked_as_they_ask_each_other)
+TEST(servers_of_other_kinds_are_asked_as_they_ask_each_other)
 {
     uint32_t whole = 0;
 
@@ -124,7 +123,6 @@ START_TEST(servers_of_other_kinds_are_asked_as_they_ask_each_other)
     ck_assert_uint_ge(asked, 7 * (NODES - 1)); /* each after half a node timeout */
     ck_assert_uint_eq(whole, 0);
 }
-END_TEST
 
 /* The PONG that voters got in the last step because somebody is missed, if any. */
 static uint32_t told_of(uint16_t missed)
@@ -141,7 +139,7 @@ static uint32_t told_of(uint16_t missed)
     return told;
 }
 
-START_TEST(who_has_not_answered_by_the_next_turn_is_missed)
+TEST(who_has_not_answered_by_the_next_turn_is_missed)
 {
     start(1000, true);
     connect_all(true);
@@ -160,7 +158,6 @@ START_TEST(who_has_not_answered_by_the_next_turn_is_missed)
     solo_tick(&s, TURN_MS);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 0);
 }
-END_TEST
 
 /* Turns are numbered by the wall clock: ours is due 700 ms after the second began. */
 static const struct {
@@ -172,7 +169,7 @@ static const struct {
                {300, true, false},
                {699, false, true}};
 
-START_TEST(who_is_pinged_in_a_turn_pings_in_it_at_once_and_not_twice)
+TEST(who_is_pinged_in_a_turn_pings_in_it_at_once_and_not_twice, .loops = ROWS(moments))
 {
     start(15000, true);
     connect_all(true);
@@ -198,7 +195,6 @@ START_TEST(who_is_pinged_in_a_turn_pings_in_it_at_once_and_not_twice)
     solo_tick(&s, 1000);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), 1); /* the next one is where it was */
 }
-END_TEST
 
 /* In so many ms, in which every PONG takes 300, or nobody answers. */
 static uint32_t told_in(int64_t ms, bool silent)
@@ -218,7 +214,7 @@ static uint32_t told_in(int64_t ms, bool silent)
 }
 
 /* On long paths, or busy machines, that would be every one. */
-START_TEST(who_takes_as_long_as_usual_is_not_missed)
+TEST(who_takes_as_long_as_usual_is_not_missed)
 {
     start(1000, true);
     connect_all(true);
@@ -226,7 +222,6 @@ START_TEST(who_takes_as_long_as_usual_is_not_missed)
     ck_assert_uint_eq(told_in(5000, false), 0);
     ck_assert_uint_gt(told_in(2000, true), 0);
 }
-END_TEST
 
 /* Somebody else misses that node. */
 static void is_told_of_a_miss(uint16_t ix)
@@ -257,7 +252,7 @@ static uint16_t whom_we_ask_now(void)
     return s.core->turn.ix;
 }
 
-START_TEST(a_miss_is_told_once_in_three_quarters_of_a_node_timeout)
+TEST(a_miss_is_told_once_in_three_quarters_of_a_node_timeout)
 {
     start(1000, false);
     connect_all(true);
@@ -276,9 +271,8 @@ START_TEST(a_miss_is_told_once_in_three_quarters_of_a_node_timeout)
     solo_tick(&s, 1);
     ck_assert_uint_ge(told_of(asked), VOTERS - 1);
 }
-END_TEST
 
-START_TEST(who_answered_and_is_silent_again_is_told_of_again)
+TEST(who_answered_and_is_silent_again_is_told_of_again)
 {
     start(15000, false);
     connect_all(true);
@@ -297,10 +291,9 @@ START_TEST(who_answered_and_is_silent_again_is_told_of_again)
     solo_tick(&s, 1000);
     ck_assert_uint_ge(told_of(asked), VOTERS - 1);
 }
-END_TEST
 
 /* The answer may have come long ago, and wait to be read. */
-START_TEST(who_stood_still_itself_misses_nobody)
+TEST(who_stood_still_itself_misses_nobody)
 {
     start(1000, true);
     connect_all(true);
@@ -308,9 +301,8 @@ START_TEST(who_stood_still_itself_misses_nobody)
     solo_tick(&s, 800);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 0);
 }
-END_TEST
 
-START_TEST(whose_pong_is_overdue_to_a_peer_is_not_accused_by_it)
+TEST(whose_pong_is_overdue_to_a_peer_is_not_accused_by_it)
 {
     start(1000, true);
     connect_all(true);
@@ -320,9 +312,8 @@ START_TEST(whose_pong_is_overdue_to_a_peer_is_not_accused_by_it)
     is_told_of_a_miss(3);
     ck_assert_uint_eq(core_report_count(s.core, 3), 0);
 }
-END_TEST
 
-START_TEST(a_voter_looks_at_once_and_suspects_after_its_own_node_timeout)
+TEST(a_voter_looks_at_once_and_suspects_after_its_own_node_timeout, .loops = 2)
 {
     bool voter = _i == 1;
 
@@ -339,26 +330,5 @@ START_TEST(a_voter_looks_at_once_and_suspects_after_its_own_node_timeout)
     }
     ck_assert(!voter || s.now.mono.ms > asked_at + 1000);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/turns");
-    TCase *tc = tcase_create("turns");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, a_short_node_timeout_has_more_turns_and_no_more_digests, 0,
-                        sizeof(rhythms) / sizeof(rhythms[0]));
-    tcase_add_test(tc, servers_of_other_kinds_are_asked_as_they_ask_each_other);
-    tcase_add_test(tc, who_has_not_answered_by_the_next_turn_is_missed);
-    tcase_add_loop_test(tc, who_is_pinged_in_a_turn_pings_in_it_at_once_and_not_twice, 0,
-                        sizeof(moments) / sizeof(moments[0]));
-    tcase_add_test(tc, who_takes_as_long_as_usual_is_not_missed);
-    tcase_add_test(tc, a_miss_is_told_once_in_three_quarters_of_a_node_timeout);
-    tcase_add_test(tc, who_answered_and_is_silent_again_is_told_of_again);
-    tcase_add_test(tc, who_stood_still_itself_misses_nobody);
-    tcase_add_test(tc, whose_pong_is_overdue_to_a_peer_is_not_accused_by_it);
-    tcase_add_loop_test(tc, a_voter_looks_at_once_and_suspects_after_its_own_node_timeout, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -96,7 +96,7 @@ static struct hs_gossip gossip_about(uint16_t about, uint16_t flags)
                               .flags = flags};
 }
 
-START_TEST(when_somebody_answered_another_is_news)
+TEST(when_somebody_answered_another_is_news, .from = 3, .loops = NODES)
 {
     uint16_t about = (uint16_t)_i;
     int64_t before = pong_at(s.core, about);
@@ -109,7 +109,6 @@ START_TEST(when_somebody_answered_another_is_news)
     ck_assert_uint_eq(s.core->counters[COUNT_digests], 2);
     ck_assert_uint_eq(s.core->counters[COUNT_digests_unread], 0);
 }
-END_TEST
 
 /* ---- who is asked all the same ---- */
 
@@ -135,22 +134,20 @@ static uint32_t pings_while_told(uint16_t to, enum words words)
     return n;
 }
 
-START_TEST(who_is_told_of_is_not_asked)
+TEST(who_is_told_of_is_not_asked)
 {
     ck_assert_uint_eq(pings_while_told(3, WELL), 0);
     ck_assert_int_ne(s.core->hot[2].ping_sent, 0);
 }
-END_TEST
 
 /* We missed its epoch or a claim; or that it is a master now. */
-START_TEST(who_said_something_else_since_we_heard_it_is_asked)
+TEST(who_said_something_else_since_we_heard_it_is_asked, .from = 3, .loops = REPLICA + 1)
 {
     ck_assert_uint_eq(pings_while_told((uint16_t)_i, ANOTHER_NUMBER), 1);
 }
-END_TEST
 
 /* Nobody else tells how far a replica has got. */
-START_TEST(of_all_members_only_who_said_something_else_is_asked)
+TEST(of_all_members_only_who_said_something_else_is_asked)
 {
     struct hs_hdr h = hdr_of(1);
     uint8_t *entries;
@@ -168,7 +165,6 @@ START_TEST(of_all_members_only_who_said_something_else_is_asked)
     ck_assert_uint_eq(solo_pings_to(&s, 3), 0);
     ck_assert_uint_eq(solo_pings_to(&s, REPLICA), 0);
 }
-END_TEST
 
 /* Node 1 tells that node 2 answered it just now and said something else. */
 static uint32_t pings_when_2_changed(void)
@@ -181,7 +177,7 @@ static uint32_t pings_when_2_changed(void)
     return solo_pings_to(&s, 2);
 }
 
-START_TEST(nobody_is_asked_before_a_quarter_of_a_node_timeout_has_passed)
+TEST(nobody_is_asked_before_a_quarter_of_a_node_timeout_has_passed)
 {
     struct hs_hdr h = hdr_of(2);
 
@@ -191,20 +187,18 @@ START_TEST(nobody_is_asked_before_a_quarter_of_a_node_timeout_has_passed)
     solo_tick(&s, 1000 - TICK_MS);
     ck_assert_uint_eq(pings_when_2_changed(), 1);
 }
-END_TEST
 
-START_TEST(one_of_our_own_shard_is_asked_though_others_tell_of_it)
+TEST(one_of_our_own_shard_is_asked_though_others_tell_of_it)
 {
     ck_assert_uint_eq(pings_while_told(FELLOW, WELL), 1);
     solo_fini(&s);
     start(0); /* as stock servers do it */
     ck_assert_uint_eq(pings_while_told(FELLOW, WELL), 0);
 }
-END_TEST
 
 /* ---- who is not well ---- */
 
-START_TEST(nobody_else_answers_for_one_we_wait_for)
+TEST(nobody_else_answers_for_one_we_wait_for)
 {
     int64_t before = pong_at(s.core, 3), asked;
 
@@ -215,7 +209,6 @@ START_TEST(nobody_else_answers_for_one_we_wait_for)
     ck_assert_int_eq(pong_at(s.core, 3), before);
     ck_assert_int_eq(s.core->hot[3].ping_sent, asked);
 }
-END_TEST
 
 static void accuse(uint16_t by, uint16_t suspect)
 {
@@ -225,7 +218,7 @@ static void accuse(uint16_t by, uint16_t suspect)
     solo_ping(&s, from[by], HS_MSG_PING, &h, &g);
 }
 
-START_TEST(a_digest_takes_back_what_its_sender_reported_and_nobody_else)
+TEST(a_digest_takes_back_what_its_sender_reported_and_nobody_else)
 {
     int64_t before = pong_at(s.core, 3);
 
@@ -242,9 +235,8 @@ START_TEST(a_digest_takes_back_what_its_sender_reported_and_nobody_else)
     tell(1, 3, 0);
     ck_assert_int_eq(pong_at(s.core, 3), s.now.mono.ms);
 }
-END_TEST
 
-START_TEST(a_report_is_taken_back_though_its_suspect_has_to_be_asked)
+TEST(a_report_is_taken_back_though_its_suspect_has_to_be_asked)
 {
     struct hs_hdr h = hdr_of(1);
     int64_t before = pong_at(s.core, 3);
@@ -255,7 +247,6 @@ START_TEST(a_report_is_taken_back_though_its_suspect_has_to_be_asked)
     ck_assert_uint_eq(core_report_peek(s.core, 3), 0);
     ck_assert_int_eq(pong_at(s.core, 3), before);
 }
-END_TEST
 
 /* ---- what cannot be ---- */
 
@@ -264,7 +255,7 @@ static const struct {
     uint16_t age_s;
 } times[] = {{1, 0}, {3600, 0}, {3600, 9}, {-1, 2}, {-5, 0xfffe}, {INT64_C(4294967295), 0}};
 
-START_TEST(times_that_cannot_be_are_refused)
+TEST(times_that_cannot_be_are_refused, .loops = ROWS(times))
 {
     static const uint16_t about[] = {3, FELLOW}; /* read in passing, and looked at */
 
@@ -280,11 +271,10 @@ START_TEST(times_that_cannot_be_are_refused)
     ck_assert_uint_eq(s.core->counters[times[_i].wall_s > 0 ? COUNT_digests_unread : COUNT_digests],
                       2);
 }
-END_TEST
 
 enum misfit { FEWER, OTHERS, ONE_CAME, MISFITS };
 
-START_TEST(a_digest_of_other_members_is_counted_and_not_read)
+TEST(a_digest_of_other_members_is_counted_and_not_read, .loops = MISFITS)
 {
     struct hs_hdr h = hdr_of(1);
     struct hs_gossip g = gossip_about(NODES, HS_NODE_MASTER);
@@ -303,25 +293,5 @@ START_TEST(a_digest_of_other_members_is_counted_and_not_read)
     for (uint16_t i = 1; i < NODES; i++)
         ck_assert_int_le(pong_at(s.core, i), s.now.mono.ms - 2000);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_digest");
-    TCase *tc = tcase_create("recv_digest");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, when_somebody_answered_another_is_news, 3, NODES);
-    tcase_add_test(tc, who_is_told_of_is_not_asked);
-    tcase_add_loop_test(tc, who_said_something_else_since_we_heard_it_is_asked, 3, REPLICA + 1);
-    tcase_add_test(tc, of_all_members_only_who_said_something_else_is_asked);
-    tcase_add_test(tc, nobody_is_asked_before_a_quarter_of_a_node_timeout_has_passed);
-    tcase_add_test(tc, one_of_our_own_shard_is_asked_though_others_tell_of_it);
-    tcase_add_test(tc, nobody_else_answers_for_one_we_wait_for);
-    tcase_add_test(tc, a_digest_takes_back_what_its_sender_reported_and_nobody_else);
-    tcase_add_test(tc, a_report_is_taken_back_though_its_suspect_has_to_be_asked);
-    tcase_add_loop_test(tc, times_that_cannot_be_are_refused, 0, sizeof(times) / sizeof(times[0]));
-    tcase_add_loop_test(tc, a_digest_of_other_members_is_counted_and_not_read, 0, MISFITS);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

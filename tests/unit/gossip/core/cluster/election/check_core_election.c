@@ -53,7 +53,7 @@ static int64_t run_until_master(int i, int64_t limit_ms)
     return w.now - start;
 }
 
-START_TEST(the_only_replica_of_a_dead_master_takes_its_place)
+TEST(the_only_replica_of_a_dead_master_takes_its_place)
 {
     uint64_t epoch = core(5)->current_epoch;
     world_kill(&w, 1);
@@ -66,9 +66,8 @@ START_TEST(the_only_replica_of_a_dead_master_takes_its_place)
     ck_assert(world_agrees(&w));
     ck_assert(core(0)->state.ok);
 }
-END_TEST
 
-START_TEST(of_two_replicas_one_takes_over_and_the_other_follows_it)
+TEST(of_two_replicas_one_takes_over_and_the_other_follows_it)
 {
     world_kill(&w, 0);
     world_run(&w, 12000);
@@ -77,9 +76,8 @@ START_TEST(of_two_replicas_one_takes_over_and_the_other_follows_it)
     ck_assert_uint_eq(cold_of(core(4), SELF)->master, world_find(&w, 4, 3));
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(the_replica_with_newer_data_goes_first)
+TEST(the_replica_with_newer_data_goes_first)
 {
     world_command(&w, 3, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 100});
     world_command(&w, 4, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 200});
@@ -89,9 +87,8 @@ START_TEST(the_replica_with_newer_data_goes_first)
     ck_assert(i_am_master(core(4)));
     ck_assert(!i_am_master(core(3)));
 }
-END_TEST
 
-START_TEST(a_returning_master_becomes_a_replica_of_its_successor)
+TEST(a_returning_master_becomes_a_replica_of_its_successor)
 {
     world_kill(&w, 1);
     world_run(&w, 10000);
@@ -103,9 +100,8 @@ START_TEST(a_returning_master_becomes_a_replica_of_its_successor)
     ck_assert_uint_eq(cold_of(core(1), SELF)->master, world_find(&w, 1, 5));
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(without_a_majority_of_voters_nobody_is_promoted_and_asking_goes_on)
+TEST(without_a_majority_of_voters_nobody_is_promoted_and_asking_goes_on)
 {
     world_kill(&w, 1);
     w.node[0].deaf = w.node[2].deaf = true;
@@ -116,9 +112,8 @@ START_TEST(without_a_majority_of_voters_nobody_is_promoted_and_asking_goes_on)
     ck_assert(i_am_master(core(5)));
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(with_if_empty_only_a_replica_with_data_stands)
+TEST(with_if_empty_only_a_replica_with_data_stands, .loops = 2)
 {
     struct hs_core_conf conf = core(5)->conf;
     conf.no_failover_if_empty = true;
@@ -129,9 +124,8 @@ START_TEST(with_if_empty_only_a_replica_with_data_stands)
     world_run(&w, 12000);
     ck_assert(i_am_master(core(5)) == (_i > 0));
 }
-END_TEST
 
-START_TEST(a_replica_told_not_to_does_not_stand)
+TEST(a_replica_told_not_to_does_not_stand)
 {
     struct hs_core_conf conf = core(5)->conf;
     conf.replica_no_failover = true;
@@ -142,9 +136,8 @@ START_TEST(a_replica_told_not_to_does_not_stand)
     uint16_t ix = world_find(&w, 0, 5);
     ck_assert(has_flag(core(0), ix, HS_NODE_NOFAILOVER));
 }
-END_TEST
 
-START_TEST(data_older_than_the_validity_factor_allows_does_not_stand)
+TEST(data_older_than_the_validity_factor_allows_does_not_stand)
 {
     struct hs_core_conf conf = core(5)->conf;
     conf.replica_validity_factor = 1;
@@ -158,7 +151,6 @@ START_TEST(data_older_than_the_validity_factor_allows_does_not_stand)
     world_run(&w, 3000);
     ck_assert(i_am_master(core(5)));
 }
-END_TEST
 
 static uint32_t requests, asked_early;
 
@@ -173,7 +165,7 @@ static void watch_requests(struct world *world, int from, int to, const struct h
     }
 }
 
-START_TEST(the_request_waits_for_the_epoch_to_be_on_disk)
+TEST(the_request_waits_for_the_epoch_to_be_on_disk)
 {
     requests = asked_early = 0;
     w.tap = watch_requests;
@@ -187,7 +179,6 @@ START_TEST(the_request_waits_for_the_epoch_to_be_on_disk)
     ck_assert_uint_eq(asked_early, 0);
     ck_assert(i_am_master(core(5)));
 }
-END_TEST
 
 static uint64_t asked_in, acked_in;
 
@@ -203,7 +194,7 @@ static void watch_election_epochs(struct world *world, int from, int to, const s
 /* Node 2 hears of a later epoch while its vote is being saved, and node 5
  * while its request is: the one speaks of the epoch that was decided, the
  * other of a new one, soon. */
-START_TEST(an_election_speaks_of_its_own_epoch_whatever_was_heard_meanwhile)
+TEST(an_election_speaks_of_its_own_epoch_whatever_was_heard_meanwhile)
 {
     asked_in = acked_in = 0;
     w.tap = watch_election_epochs;
@@ -225,7 +216,6 @@ START_TEST(an_election_speaks_of_its_own_epoch_whatever_was_heard_meanwhile)
     world_run(&w, SAVE_MS + DELAY_MS);
     ck_assert_uint_eq(acked_in, epoch + 8);
 }
-END_TEST
 
 /* ---- manual ---- */
 
@@ -235,7 +225,7 @@ static enum hs_cmd_err failover(int i, enum hs_failover how)
     return w.node[i].err;
 }
 
-START_TEST(a_manual_failover_swaps_master_and_replica)
+TEST(a_manual_failover_swaps_master_and_replica)
 {
     ck_assert_int_eq(failover(5, HS_FAILOVER_DEFAULT), HS_CMD_OK);
     int64_t took_ms = run_until_master(5, 6000);
@@ -246,9 +236,8 @@ START_TEST(a_manual_failover_swaps_master_and_replica)
     ck_assert_uint_gt(core(5)->sent[HS_MSG_MFSTART], 0);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_manual_failover_waits_for_the_fronted_stores_position)
+TEST(a_manual_failover_waits_for_the_fronted_stores_position)
 {
     world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 500});
     world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 400});
@@ -260,9 +249,8 @@ START_TEST(a_manual_failover_waits_for_the_fronted_stores_position)
     world_run(&w, 500);
     ck_assert(i_am_master(core(5)));
 }
-END_TEST
 
-START_TEST(a_manual_failover_is_given_up_after_five_seconds)
+TEST(a_manual_failover_is_given_up_after_five_seconds)
 {
     world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 500});
     world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 400});
@@ -274,9 +262,8 @@ START_TEST(a_manual_failover_is_given_up_after_five_seconds)
     ck_assert_int_eq(core(1)->manual.end_at, 0);
     ck_assert(i_am_master(core(1)));
 }
-END_TEST
 
-START_TEST(force_needs_votes_and_no_master)
+TEST(force_needs_votes_and_no_master)
 {
     w.node[1].deaf = true;
     ck_assert_int_eq(failover(5, HS_FAILOVER_FORCE), HS_CMD_OK);
@@ -285,9 +272,8 @@ START_TEST(force_needs_votes_and_no_master)
     world_run(&w, 6000);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(takeover_needs_nobody)
+TEST(takeover_needs_nobody)
 {
     w.node[0].deaf = w.node[1].deaf = w.node[2].deaf = true;
     ck_assert_int_eq(failover(5, HS_FAILOVER_TAKEOVER), HS_CMD_OK);
@@ -296,9 +282,8 @@ START_TEST(takeover_needs_nobody)
     world_run(&w, 8000);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(failover_refuses_what_makes_no_sense)
+TEST(failover_refuses_what_makes_no_sense)
 {
     ck_assert_int_eq(failover(0, HS_FAILOVER_FORCE), HS_CMD_ERR_FAILOVER_ON_MASTER);
     struct hs_core_conf conf = core(5)->conf;
@@ -308,11 +293,10 @@ START_TEST(failover_refuses_what_makes_no_sense)
     world_run(&w, 4000);
     ck_assert_int_eq(failover(5, HS_FAILOVER_DEFAULT), HS_CMD_ERR_MASTER_DOWN);
 }
-END_TEST
 
 /* ---- migration ---- */
 
-START_TEST(a_spare_replica_goes_to_an_orphaned_master)
+TEST(a_spare_replica_goes_to_an_orphaned_master)
 {
     world_kill(&w, 5); /* 1 is left with none, 0 has two */
     world_run(&w, 12000);
@@ -321,9 +305,8 @@ START_TEST(a_spare_replica_goes_to_an_orphaned_master)
     for (int i = 0; i < 5; i++)
         ck_assert_uint_eq(cold_of(core(i), world_find(&w, i, 3))->master, world_find(&w, i, 1));
 }
-END_TEST
 
-START_TEST(no_replica_moves_where_migration_is_off)
+TEST(no_replica_moves_where_migration_is_off)
 {
     for (int i = 3; i < 5; i++) {
         struct hs_core_conf conf = core(i)->conf;
@@ -334,36 +317,5 @@ START_TEST(no_replica_moves_where_migration_is_off)
     world_run(&w, 12000);
     ck_assert_uint_eq(cold_of(core(3), SELF)->master, world_find(&w, 3, 0));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/election");
-    TCase *tc = tcase_create("election"), *manual = tcase_create("manual");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, the_only_replica_of_a_dead_master_takes_its_place);
-    tcase_add_test(tc, of_two_replicas_one_takes_over_and_the_other_follows_it);
-    tcase_add_test(tc, the_replica_with_newer_data_goes_first);
-    tcase_add_test(tc, a_returning_master_becomes_a_replica_of_its_successor);
-    tcase_add_test(tc, without_a_majority_of_voters_nobody_is_promoted_and_asking_goes_on);
-    tcase_add_loop_test(tc, with_if_empty_only_a_replica_with_data_stands, 0, 2);
-    tcase_add_test(tc, a_replica_told_not_to_does_not_stand);
-    tcase_add_test(tc, data_older_than_the_validity_factor_allows_does_not_stand);
-    tcase_add_test(tc, the_request_waits_for_the_epoch_to_be_on_disk);
-    tcase_add_test(tc, an_election_speaks_of_its_own_epoch_whatever_was_heard_meanwhile);
-    tcase_add_test(tc, a_spare_replica_goes_to_an_orphaned_master);
-    tcase_add_test(tc, no_replica_moves_where_migration_is_off);
-    tcase_add_checked_fixture(manual, setup, teardown);
-    tcase_set_timeout(manual, 120);
-    tcase_add_test(manual, a_manual_failover_swaps_master_and_replica);
-    tcase_add_test(manual, a_manual_failover_waits_for_the_fronted_stores_position);
-    tcase_add_test(manual, a_manual_failover_is_given_up_after_five_seconds);
-    tcase_add_test(manual, force_needs_votes_and_no_master);
-    tcase_add_test(manual, takeover_needs_nobody);
-    tcase_add_test(manual, failover_refuses_what_makes_no_sense);
-    suite_add_tcase(s, tc);
-    suite_add_tcase(s, manual);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

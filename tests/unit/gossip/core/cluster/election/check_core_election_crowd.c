@@ -83,7 +83,7 @@ static void until_asked(void)
         solo_tick(&s, hs_core_next_tick(s.core).ms - s.now.mono.ms);
 }
 
-START_TEST(who_hears_another_ask_in_its_epoch_asks_in_the_next)
+TEST(who_hears_another_ask_in_its_epoch_asks_in_the_next)
 {
     until_asked();
     uint64_t epoch = s.core->election.epoch;
@@ -94,19 +94,17 @@ START_TEST(who_hears_another_ask_in_its_epoch_asks_in_the_next)
     ck_assert_int_ge(until_request(600), 0);
     ck_assert_uint_eq(s.core->election.epoch, epoch + 2);
 }
-END_TEST
 
 /* Ticks of nodes on one host come at the same time. */
-START_TEST(an_epoch_is_taken_at_a_moment_between_ticks)
+TEST(an_epoch_is_taken_at_a_moment_between_ticks)
 {
     s.core->election.at = s.now.mono.ms / TICK_MS * TICK_MS + 5 * TICK_MS + 37;
     int64_t at = s.core->election.at;
     until_asked();
     ck_assert_int_eq(s.now.mono.ms, at);
 }
-END_TEST
 
-START_TEST(who_lost_votes_to_others_asks_again_and_waits_longer_each_time)
+TEST(who_lost_votes_to_others_asks_again_and_waits_longer_each_time)
 {
     ck_assert_int_ge(until_request(2000), 0);
     for (int64_t pause_ms = 1000; pause_ms <= 4000; pause_ms *= 2) {
@@ -125,10 +123,9 @@ START_TEST(who_lost_votes_to_others_asks_again_and_waits_longer_each_time)
     votes(4);
     ck_assert(has_flag(s.core, SELF, HS_NODE_MASTER));
 }
-END_TEST
 
 /* It comes after the moment of the next request, and before a tick saw that. */
-START_TEST(the_last_vote_counts_though_the_next_request_is_due)
+TEST(the_last_vote_counts_though_the_next_request_is_due)
 {
     ck_assert_int_ge(until_request(2000), 0);
     asks(6, s.core->election.epoch);
@@ -138,10 +135,9 @@ START_TEST(the_last_vote_counts_though_the_next_request_is_due)
     votes(7);
     ck_assert(has_flag(s.core, SELF, HS_NODE_MASTER));
 }
-END_TEST
 
 /* Those who said yes may be stock servers, who do not do so again soon. */
-START_TEST(who_met_nobody_waits_for_its_votes)
+TEST(who_met_nobody_waits_for_its_votes)
 {
     ck_assert_int_ge(until_request(2000), 0);
     solo_tick(&s, 600);
@@ -149,9 +145,8 @@ START_TEST(who_met_nobody_waits_for_its_votes)
     ck_assert_int_eq(until_request(50000), -1);
     ck_assert_int_ge(until_request(12000), 0);
 }
-END_TEST
 
-START_TEST(an_epoch_that_needed_longer_than_its_election_is_not_used)
+TEST(an_epoch_that_needed_longer_than_its_election_is_not_used)
 {
     until_asked();
     for (int64_t planned = s.core->election.at; s.core->election.at == planned;)
@@ -161,20 +156,18 @@ START_TEST(an_epoch_that_needed_longer_than_its_election_is_not_used)
     ck_assert(s.core->election.phase < ELECTION_SAVING);
     ck_assert_int_ge(until_request(2000), 0);
 }
-END_TEST
 
 /* ---- two replicas of one shard ---- */
 
-START_TEST(who_hears_one_of_its_shard_ask_leaves_it_time)
+TEST(who_hears_one_of_its_shard_ask_leaves_it_time)
 {
     asks(5, s.core->current_epoch + 1);
     int64_t after_ms = until_request(10000);
     ck_assert_int_ge(after_ms, 5500);
     ck_assert_int_le(after_ms, 6000 + 500);
 }
-END_TEST
 
-START_TEST(even_if_it_was_about_to_ask_itself)
+TEST(even_if_it_was_about_to_ask_itself)
 {
     until_asked();
     asks(5, s.core->election.epoch - 1); /* older than ours, and so no reason of its own */
@@ -182,18 +175,16 @@ START_TEST(even_if_it_was_about_to_ask_itself)
     ck_assert(s.core->election.phase < ELECTION_SAVING);
     ck_assert_int_ge(until_request(10000), 5000);
 }
-END_TEST
 
-START_TEST(who_hears_one_of_another_shard_ask_goes_on)
+TEST(who_hears_one_of_another_shard_ask_goes_on)
 {
     int64_t planned = s.core->election.at - s.now.mono.ms;
     asks(6, s.core->current_epoch + 1);
     ck_assert_int_eq(until_request(10000), planned);
 }
-END_TEST
 
 /* Nobody is in its way, so if it does not win it is for a reason of its own. */
-START_TEST(of_one_failed_master_all_replicas_ask)
+TEST(of_one_failed_master_all_replicas_ask)
 {
     solo_fini(&s);
     start(false, 2);
@@ -201,10 +192,9 @@ START_TEST(of_one_failed_master_all_replicas_ask)
     asks(5, s.core->current_epoch + 1);
     ck_assert_int_eq(until_request(10000), planned);
 }
-END_TEST
 
 /* Their voters say yes once in two node timeouts, so both ways would be in vain. */
-START_TEST(among_stock_servers_nobody_asks_again_or_waits)
+TEST(among_stock_servers_nobody_asks_again_or_waits)
 {
     solo_fini(&s);
     start(true, 0);
@@ -214,9 +204,8 @@ START_TEST(among_stock_servers_nobody_asks_again_or_waits)
     asks(6, s.core->election.epoch);
     ck_assert_int_eq(until_request(50000), -1);
 }
-END_TEST
 
-START_TEST(an_operator_does_not_wait)
+TEST(an_operator_does_not_wait)
 {
     int64_t planned = s.core->election.at - s.now.mono.ms;
     asks(5, s.core->current_epoch + 1);
@@ -225,26 +214,5 @@ START_TEST(an_operator_does_not_wait)
         HS_CMD_OK);
     ck_assert_int_le(until_request(10000), planned);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/election_crowd");
-    TCase *tc = tcase_create("election_crowd");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, who_hears_another_ask_in_its_epoch_asks_in_the_next);
-    tcase_add_test(tc, an_epoch_is_taken_at_a_moment_between_ticks);
-    tcase_add_test(tc, who_lost_votes_to_others_asks_again_and_waits_longer_each_time);
-    tcase_add_test(tc, the_last_vote_counts_though_the_next_request_is_due);
-    tcase_add_test(tc, who_met_nobody_waits_for_its_votes);
-    tcase_add_test(tc, an_epoch_that_needed_longer_than_its_election_is_not_used);
-    tcase_add_test(tc, who_hears_one_of_its_shard_ask_leaves_it_time);
-    tcase_add_test(tc, even_if_it_was_about_to_ask_itself);
-    tcase_add_test(tc, who_hears_one_of_another_shard_ask_goes_on);
-    tcase_add_test(tc, of_one_failed_master_all_replicas_ask);
-    tcase_add_test(tc, among_stock_servers_nobody_asks_again_or_waits);
-    tcase_add_test(tc, an_operator_does_not_wait);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

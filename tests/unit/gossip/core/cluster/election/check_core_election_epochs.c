@@ -30,7 +30,7 @@ static struct hs_topo *voters(void)
     return boot;
 }
 
-START_TEST(each_of_two_votes_names_the_epoch_it_was_given_in)
+TEST(each_of_two_votes_names_the_epoch_it_was_given_in)
 {
     struct hs_hdr h[2] = {solo_hdr(3), solo_hdr(4)};
     struct hs_node_id master[2] = {solo_id(1), solo_id(2)};
@@ -52,9 +52,8 @@ START_TEST(each_of_two_votes_names_the_epoch_it_was_given_in)
         ck_assert_uint_eq(hs_get64(v.frame + HS_OFF_CURRENT_EPOCH), 8 + i);
     }
 }
-END_TEST
 
-START_TEST(a_request_names_the_epoch_of_its_election)
+TEST(a_request_names_the_epoch_of_its_election)
 {
     struct hs_topo *boot = voters();
     struct hs_hdr h = solo_hdr(2);
@@ -83,9 +82,8 @@ START_TEST(a_request_names_the_epoch_of_its_election)
     /* Not forced. The replica has not heard its master since its start. */
     ck_assert_uint_eq(v.frame[HS_OFF_MFLAGS], HS_MFLAG_COMPARES);
 }
-END_TEST
 
-START_TEST(one_slot_is_enough_to_stand_for)
+TEST(one_slot_is_enough_to_stand_for)
 {
     struct hs_topo *boot = solo_replica();
 
@@ -95,7 +93,6 @@ START_TEST(one_slot_is_enough_to_stand_for)
         solo_tick(&s, TICK_MS);
     ck_assert(s.core->election.phase >= ELECTION_SAVING);
 }
-END_TEST
 
 static const struct {
     uint16_t replicated; /* the master of node 3 */
@@ -113,7 +110,7 @@ static const struct {
     {.is_starting = true},
 };
 
-START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
+TEST(a_collision_waits_while_a_replica_may_be_promoted, .loops = ROWS(collisions))
 {
     struct hs_topo *boot = solo_shards(collisions[_i].replicated);
     int64_t now = s.now.mono.ms, ago_ms = collisions[_i].asked_ago_ms;
@@ -133,19 +130,5 @@ START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
     ck_assert_int_eq(cold_of(c, SELF)->config_epoch == epoch, collisions[_i].waits);
     ck_assert_int_eq(c->announcement.seq != 0, collisions[_i].has_slot && !collisions[_i].waits);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/election_epochs");
-    TCase *tc = tcase_create("election_epochs");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, each_of_two_votes_names_the_epoch_it_was_given_in);
-    tcase_add_test(tc, a_request_names_the_epoch_of_its_election);
-    tcase_add_test(tc, one_slot_is_enough_to_stand_for);
-    tcase_add_loop_test(tc, a_collision_waits_while_a_replica_may_be_promoted, 0,
-                        sizeof(collisions) / sizeof(collisions[0]));
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -57,7 +57,7 @@ static void until_asked(void)
     solo_tick(&s, s.core->election.held_until - s.now.mono.ms);
 }
 
-START_TEST(each_has_a_moment_in_the_order_of_their_masters)
+TEST(each_has_a_moment_in_the_order_of_their_masters, .from = 1, .loops = FAILED + 1)
 {
     start((uint16_t)_i, FAILED, 1000);
     until_epoch_taken();
@@ -69,10 +69,9 @@ START_TEST(each_has_a_moment_in_the_order_of_their_masters)
     until_epoch_taken(); /* when all have had their turn */
     ck_assert_int_le(s.now.mono.ms - missed_at, FAILED * TURN_MS + LATE_MS);
 }
-END_TEST
 
 /* None has heard of another one's epoch when it takes its own. */
-START_TEST(epochs_are_in_the_order_of_turns)
+TEST(epochs_are_in_the_order_of_turns)
 {
     int64_t turn = 0;
     uint64_t epoch = 0;
@@ -90,10 +89,9 @@ START_TEST(epochs_are_in_the_order_of_turns)
             solo_fini(&s);
     }
 }
-END_TEST
 
 /* Or one with a fast disk would be heard before those whose turns came first. */
-START_TEST(requests_are_held_for_the_same_time)
+TEST(requests_are_held_for_the_same_time)
 {
     start(1, FAILED, 1000);
     struct hs_hdr h = solo_hdr(0);
@@ -109,10 +107,9 @@ START_TEST(requests_are_held_for_the_same_time)
     solo_tick(&s, 1);
     ck_assert_int_eq(s.core->election.phase, ELECTION_ASKED);
 }
-END_TEST
 
 /* The better placed one may have heard of FAIL a tick later, and missed a round. */
-START_TEST(a_worse_placed_replica_does_not_meet_the_better_one)
+TEST(a_worse_placed_replica_does_not_meet_the_better_one)
 {
     start(1, FAILED, 1000);
     until_epoch_taken();
@@ -125,10 +122,9 @@ START_TEST(a_worse_placed_replica_does_not_meet_the_better_one)
     ck_assert_uint_eq(s.core->election.rank, 1);
     ck_assert_int_gt(s.now.mono.ms - first_at, FAILED * TURN_MS + TICK_MS + HELD_MS);
 }
-END_TEST
 
 /* An election ends after two node timeouts, and is repeated after two more, but not for that. */
-START_TEST(others_in_the_way_do_not_end_an_election)
+TEST(others_in_the_way_do_not_end_an_election, .loops = 2)
 {
     start(1, _i == 0 ? 2 : FAILED, 1000);
     until_epoch_taken();
@@ -141,10 +137,9 @@ START_TEST(others_in_the_way_do_not_end_an_election)
         ck_assert_int_le(s.now.mono.ms - asked_at, 2000 + LATE_MS);
     }
 }
-END_TEST
 
 /* A zone that was replaced long ago, and is still listed. */
-START_TEST(masters_that_failed_long_ago_are_in_nobodys_way)
+TEST(masters_that_failed_long_ago_are_in_nobodys_way)
 {
     start(1, FAILED, 1000);
     for (uint16_t i = 2; i <= FAILED; i++)
@@ -152,20 +147,5 @@ START_TEST(masters_that_failed_long_ago_are_in_nobodys_way)
     until_epoch_taken();
     ck_assert_int_eq(s.core->election.ask_at, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/election_turns");
-    TCase *tc = tcase_create("election_turns");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, each_has_a_moment_in_the_order_of_their_masters, 1, FAILED + 1);
-    tcase_add_test(tc, epochs_are_in_the_order_of_turns);
-    tcase_add_test(tc, requests_are_held_for_the_same_time);
-    tcase_add_test(tc, a_worse_placed_replica_does_not_meet_the_better_one);
-    tcase_add_loop_test(tc, others_in_the_way_do_not_end_an_election, 0, 2);
-    tcase_add_test(tc, masters_that_failed_long_ago_are_in_nobodys_way);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

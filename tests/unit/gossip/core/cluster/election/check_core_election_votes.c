@@ -71,7 +71,7 @@ static void until_asked(void)
     ck_assert(s.core->election.phase >= ELECTION_SAVING);
 }
 
-START_TEST(a_vote_counts_if_a_voter_gives_it_for_this_election_once)
+TEST(a_vote_counts_if_a_voter_gives_it_for_this_election_once)
 {
     solo_start(&s, candidate());
     until_asked();
@@ -92,9 +92,8 @@ START_TEST(a_vote_counts_if_a_voter_gives_it_for_this_election_once)
     vote(1, epoch); /* too late to matter */
     ck_assert_uint_eq(s.core->slots.owner[1], SELF);
 }
-END_TEST
 
-START_TEST(a_voter_that_was_not_connected_is_asked_when_it_is)
+TEST(a_voter_that_was_not_connected_is_asked_when_it_is)
 {
     solo_start(&s, candidate());
     until_asked();
@@ -114,9 +113,8 @@ START_TEST(a_voter_that_was_not_connected_is_asked_when_it_is)
     solo_connect(&s, 4);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_REQUEST), 0);
 }
-END_TEST
 
-START_TEST(a_planned_election_tells_its_rank_and_offset)
+TEST(a_planned_election_tells_its_rank_and_offset)
 {
     uint32_t n = 0;
 
@@ -135,9 +133,8 @@ START_TEST(a_planned_election_tells_its_rank_and_offset)
     }
     ck_assert_uint_eq(n, 1);
 }
-END_TEST
 
-START_TEST(a_fellow_that_must_not_stand_delays_nobody_and_a_better_one_does)
+TEST(a_fellow_that_must_not_stand_delays_nobody_and_a_better_one_does)
 {
     struct hs_topo *boot = candidate();
     boot->nodes[5].flags |= HS_NODE_NOFAILOVER;
@@ -153,9 +150,8 @@ START_TEST(a_fellow_that_must_not_stand_delays_nobody_and_a_better_one_does)
     ck_assert_uint_eq(s.core->election.rank, 0);
     ck_assert_int_eq(s.core->election.at, planned - 1000);
 }
-END_TEST
 
-START_TEST(a_fellow_in_the_first_place_of_the_table_counts_too)
+TEST(a_fellow_in_the_first_place_of_the_table_counts_too)
 {
     struct hs_topo *boot = solo_topo(4);
 
@@ -170,10 +166,9 @@ START_TEST(a_fellow_in_the_first_place_of_the_table_counts_too)
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(s.core->election.rank, 1);
 }
-END_TEST
 
 /* With 500 ms it still takes 2 s before an attempt counts as failed. */
-START_TEST(a_short_node_timeout_does_not_hurry_elections)
+TEST(a_short_node_timeout_does_not_hurry_elections)
 {
     s.conf.node_timeout_ms = 500;
     solo_start(&s, candidate());
@@ -187,9 +182,8 @@ START_TEST(a_short_node_timeout_does_not_hurry_elections)
     solo_tick(&s, TICK_MS);
     ck_assert_int_eq(s.core->election.phase, ELECTION_LOST);
 }
-END_TEST
 
-START_TEST(without_a_validity_factor_data_is_never_too_old)
+TEST(without_a_validity_factor_data_is_never_too_old)
 {
     s.conf.replica_validity_factor = 0;
     solo_start(&s, candidate());
@@ -200,9 +194,8 @@ START_TEST(without_a_validity_factor_data_is_never_too_old)
     solo_tick(&s, TICK_MS);
     ck_assert_int_ne(s.core->election.phase, ELECTION_NONE);
 }
-END_TEST
 
-START_TEST(without_data_nobody_stands_for_a_master_that_has_some)
+TEST(without_data_nobody_stands_for_a_master_that_has_some)
 {
     static const struct {
         int64_t masters, ours; /* offsets; 0 for none reported, -1 for never heard */
@@ -228,9 +221,8 @@ START_TEST(without_data_nobody_stands_for_a_master_that_has_some)
     }
     solo_start(&s, solo_topo(1)); /* for teardown() */
 }
-END_TEST
 
-START_TEST(who_became_a_master_meanwhile_asks_for_no_votes)
+TEST(who_became_a_master_meanwhile_asks_for_no_votes)
 {
     solo_start(&s, candidate());
     solo_connect(&s, 2);
@@ -241,9 +233,8 @@ START_TEST(who_became_a_master_meanwhile_asks_for_no_votes)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_REQUEST), 0);
 }
-END_TEST
 
-START_TEST(an_epoch_beyond_all_bounds_moves_no_candidate)
+TEST(an_epoch_beyond_all_bounds_moves_no_candidate)
 {
     s.conf.node_timeout_ms = 15000;
     solo_start(&s, candidate());
@@ -253,9 +244,8 @@ START_TEST(an_epoch_beyond_all_bounds_moves_no_candidate)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_REQUEST), 1);
 }
-END_TEST
 
-START_TEST(who_follows_another_master_stands_no_more)
+TEST(who_follows_another_master_stands_no_more)
 {
     solo_start(&s, candidate());
     ck_assert_int_ne(s.core->election.phase, ELECTION_NONE);
@@ -263,9 +253,8 @@ START_TEST(who_follows_another_master_stands_no_more)
                      HS_CMD_OK);
     ck_assert_int_eq(s.core->election.phase, ELECTION_NONE);
 }
-END_TEST
 
-START_TEST(who_is_too_late_with_its_epoch_asks_nobody)
+TEST(who_is_too_late_with_its_epoch_asks_nobody)
 {
     solo_start(&s, candidate());
     solo_connect(&s, 2);
@@ -276,7 +265,6 @@ START_TEST(who_is_too_late_with_its_epoch_asks_nobody)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_REQUEST), 0);
 }
-END_TEST
 
 /* ---- as a voter ---- */
 
@@ -291,7 +279,7 @@ static struct hs_topo *voter(void)
     return boot;
 }
 
-START_TEST(a_vote_for_one_who_left_before_it_was_on_disk_goes_to_nobody)
+TEST(a_vote_for_one_who_left_before_it_was_on_disk_goes_to_nobody)
 {
     solo_start(&s, voter());
     solo_connect(&s, 5);
@@ -302,9 +290,8 @@ START_TEST(a_vote_for_one_who_left_before_it_was_on_disk_goes_to_nobody)
     ck_assert_uint_eq(s.core->vote.pending_n, 0);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), 0);
 }
-END_TEST
 
-START_TEST(a_vote_goes_on_its_connection_while_we_have_none)
+TEST(a_vote_goes_on_its_connection_while_we_have_none)
 {
     solo_start(&s, voter());
     struct hs_link l = ask_as(5, 9);
@@ -312,9 +299,8 @@ START_TEST(a_vote_goes_on_its_connection_while_we_have_none)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), 1);
     ck_assert_uint_eq(s.acts.v[s.acts.n - 1].send.link.ix, l.ix);
 }
-END_TEST
 
-START_TEST(a_vote_without_a_connection_is_spent)
+TEST(a_vote_without_a_connection_is_spent)
 {
     solo_start(&s, voter());
     struct hs_link l = ask_as(5, 9);
@@ -323,10 +309,9 @@ START_TEST(a_vote_without_a_connection_is_spent)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), 0);
     ck_assert_uint_eq(s.core->vote.last_epoch, 9);
 }
-END_TEST
 
 /* Each of as many shards gets its vote in an epoch of its own; one more waits. */
-START_TEST(no_more_votes_wait_for_the_disk_than_there_is_room_for)
+TEST(no_more_votes_wait_for_the_disk_than_there_is_room_for)
 {
     struct hs_topo *boot = solo_topo(2 * VOTES_PENDING_MAX + 3);
 
@@ -346,9 +331,8 @@ START_TEST(no_more_votes_wait_for_the_disk_than_there_is_room_for)
     solo_saved(&s); /* all leave in one step */
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), VOTES_PENDING_MAX);
 }
-END_TEST
 
-START_TEST(an_older_claim_to_slots_that_nobody_holds_costs_no_vote)
+TEST(an_older_claim_to_slots_that_nobody_holds_costs_no_vote)
 {
     struct hs_topo *boot = voter();
 
@@ -358,9 +342,8 @@ START_TEST(an_older_claim_to_slots_that_nobody_holds_costs_no_vote)
     ask_for(5, 60, 0xff, 9); /* slots 5 to 7 are nobody's */
     ck_assert_uint_eq(s.core->vote.pending_n, 1);
 }
-END_TEST
 
-START_TEST(a_newer_owner_of_the_first_slot_costs_the_vote)
+TEST(a_newer_owner_of_the_first_slot_costs_the_vote)
 {
     struct hs_topo *boot = voter();
 
@@ -369,32 +352,5 @@ START_TEST(a_newer_owner_of_the_first_slot_costs_the_vote)
     ask_for(5, 60, 1, 9);
     ck_assert_uint_eq(s.core->vote.pending_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/election_votes");
-    TCase *tc = tcase_create("election_votes");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_vote_counts_if_a_voter_gives_it_for_this_election_once);
-    tcase_add_test(tc, a_voter_that_was_not_connected_is_asked_when_it_is);
-    tcase_add_test(tc, a_planned_election_tells_its_rank_and_offset);
-    tcase_add_test(tc, a_fellow_that_must_not_stand_delays_nobody_and_a_better_one_does);
-    tcase_add_test(tc, a_fellow_in_the_first_place_of_the_table_counts_too);
-    tcase_add_test(tc, a_short_node_timeout_does_not_hurry_elections);
-    tcase_add_test(tc, without_a_validity_factor_data_is_never_too_old);
-    tcase_add_test(tc, without_data_nobody_stands_for_a_master_that_has_some);
-    tcase_add_test(tc, who_became_a_master_meanwhile_asks_for_no_votes);
-    tcase_add_test(tc, an_epoch_beyond_all_bounds_moves_no_candidate);
-    tcase_add_test(tc, who_follows_another_master_stands_no_more);
-    tcase_add_test(tc, who_is_too_late_with_its_epoch_asks_nobody);
-    tcase_add_test(tc, a_vote_for_one_who_left_before_it_was_on_disk_goes_to_nobody);
-    tcase_add_test(tc, a_vote_goes_on_its_connection_while_we_have_none);
-    tcase_add_test(tc, a_vote_without_a_connection_is_spent);
-    tcase_add_test(tc, no_more_votes_wait_for_the_disk_than_there_is_room_for);
-    tcase_add_test(tc, an_older_claim_to_slots_that_nobody_holds_costs_no_vote);
-    tcase_add_test(tc, a_newer_owner_of_the_first_slot_costs_the_vote);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

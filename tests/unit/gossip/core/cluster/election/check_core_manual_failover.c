@@ -39,7 +39,7 @@ static struct hs_topo *master(void)
     return boot;
 }
 
-START_TEST(only_a_replica_of_ours_may_ask_us_to_pause)
+TEST(only_a_replica_of_ours_may_ask_us_to_pause)
 {
     struct hs_hdr h = solo_hdr(5);
 
@@ -47,9 +47,8 @@ START_TEST(only_a_replica_of_ours_may_ask_us_to_pause)
     solo_plain(&s, solo_accept(&s), HS_MSG_MFSTART, &h); /* it follows 1 */
     ck_assert_int_eq(s.core->manual.end_at, 0);
 }
-END_TEST
 
-START_TEST(a_replica_pauses_for_nobody)
+TEST(a_replica_pauses_for_nobody)
 {
     struct hs_hdr h = solo_hdr(5);
 
@@ -57,7 +56,6 @@ START_TEST(a_replica_pauses_for_nobody)
     solo_plain(&s, solo_accept(&s), HS_MSG_MFSTART, &h);
     ck_assert_int_eq(s.core->manual.end_at, 0);
 }
-END_TEST
 
 static void start_manual(void)
 {
@@ -69,7 +67,7 @@ static void start_manual(void)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_MFSTART), 1);
 }
 
-START_TEST(only_the_position_of_a_paused_master_counts_and_the_highest_one)
+TEST(only_the_position_of_a_paused_master_counts_and_the_highest_one)
 {
     struct hs_hdr h = solo_hdr(1);
     uint8_t slots[HS_SLOTS_BYTES] = {2};
@@ -95,10 +93,9 @@ START_TEST(only_the_position_of_a_paused_master_counts_and_the_highest_one)
     solo_tick(&s, TICK_MS); /* and stays so, whatever comes */
     ck_assert(s.core->manual.can_start);
 }
-END_TEST
 
 /* Without a store there is nothing to reach, and masters say so: their position is 0. */
-START_TEST(a_store_that_reported_nothing_takes_no_place_of_one_with_data)
+TEST(a_store_that_reported_nothing_takes_no_place_of_one_with_data, .loops = 2)
 {
     struct hs_hdr h = solo_hdr(1);
     uint8_t slots[HS_SLOTS_BYTES] = {2};
@@ -113,9 +110,8 @@ START_TEST(a_store_that_reported_nothing_takes_no_place_of_one_with_data)
     ck_assert_int_eq(s.core->manual.offset, _i);
     ck_assert(s.core->manual.can_start == (_i == 0));
 }
-END_TEST
 
-START_TEST(the_position_of_another_paused_master_is_none_of_ours)
+TEST(the_position_of_another_paused_master_is_none_of_ours)
 {
     struct hs_hdr h = solo_hdr(2);
     uint8_t slots[HS_SLOTS_BYTES] = {4};
@@ -128,9 +124,8 @@ START_TEST(the_position_of_another_paused_master_is_none_of_ours)
     ck_assert_int_eq(s.core->manual.offset, -1);
     ck_assert(!s.core->manual.can_start);
 }
-END_TEST
 
-START_TEST(a_master_without_a_way_to_its_replica_waits_for_one)
+TEST(a_master_without_a_way_to_its_replica_waits_for_one)
 {
     struct hs_topo *boot = master();
     struct hs_hdr h = solo_hdr(5);
@@ -151,7 +146,6 @@ START_TEST(a_master_without_a_way_to_its_replica_waits_for_one)
     solo_tick(&s, TICK_MS);
     ck_assert_int_eq(s.core->manual.replica, NIL16);
 }
-END_TEST
 
 /* ---- elections before and after one that was ordered ---- */
 
@@ -202,7 +196,7 @@ static void master_fails(void)
     ck_assert(has_flag(s.core, 1, HS_NODE_FAIL));
 }
 
-START_TEST(a_second_order_asks_at_once_after_one_without_votes)
+TEST(a_second_order_asks_at_once_after_one_without_votes)
 {
     start_slow();
     force();
@@ -211,9 +205,8 @@ START_TEST(a_second_order_asks_at_once_after_one_without_votes)
     force();
     ck_assert_int_eq(s.core->election.phase, ELECTION_SAVING);
 }
-END_TEST
 
-START_TEST(an_order_does_not_wait_for_the_end_of_a_lost_election)
+TEST(an_order_does_not_wait_for_the_end_of_a_lost_election)
 {
     start_slow();
     master_fails();
@@ -222,9 +215,8 @@ START_TEST(an_order_does_not_wait_for_the_end_of_a_lost_election)
     force();
     ck_assert_int_eq(s.core->election.phase, ELECTION_SAVING);
 }
-END_TEST
 
-START_TEST(a_master_that_fails_after_an_order_without_votes_is_replaced_as_ever)
+TEST(a_master_that_fails_after_an_order_without_votes_is_replaced_as_ever)
 {
     start_slow();
     force();
@@ -232,7 +224,6 @@ START_TEST(a_master_that_fails_after_an_order_without_votes_is_replaced_as_ever)
     master_fails();
     ck_assert_int_le(until_epoch_taken(), 2000);
 }
-END_TEST
 
 static void vote(uint32_t from, uint64_t epoch)
 {
@@ -245,7 +236,7 @@ static void vote(uint32_t from, uint64_t epoch)
 }
 
 /* Who has given one gives no other for two node timeouts. */
-START_TEST(votes_outlive_the_order_they_were_given_for)
+TEST(votes_outlive_the_order_they_were_given_for)
 {
     struct hs_topo *boot = replica();
 
@@ -266,24 +257,5 @@ START_TEST(votes_outlive_the_order_they_were_given_for)
         solo_tick(&s, TICK_MS);
     ck_assert(i_am_master(s.core));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/manual");
-    TCase *tc = tcase_create("manual");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, only_a_replica_of_ours_may_ask_us_to_pause);
-    tcase_add_test(tc, a_replica_pauses_for_nobody);
-    tcase_add_loop_test(tc, a_store_that_reported_nothing_takes_no_place_of_one_with_data, 0, 2);
-    tcase_add_test(tc, only_the_position_of_a_paused_master_counts_and_the_highest_one);
-    tcase_add_test(tc, the_position_of_another_paused_master_is_none_of_ours);
-    tcase_add_test(tc, a_master_without_a_way_to_its_replica_waits_for_one);
-    tcase_add_test(tc, a_second_order_asks_at_once_after_one_without_votes);
-    tcase_add_test(tc, an_order_does_not_wait_for_the_end_of_a_lost_election);
-    tcase_add_test(tc, a_master_that_fails_after_an_order_without_votes_is_replaced_as_ever);
-    tcase_add_test(tc, votes_outlive_the_order_they_were_given_for);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

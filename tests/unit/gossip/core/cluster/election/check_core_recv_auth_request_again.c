@@ -42,7 +42,7 @@ static void asks(uint32_t i, uint64_t epoch)
     solo_digest_arrives(&s, l);
 }
 
-START_TEST(a_voter_of_stock_servers_is_bound_to_a_shard_for_two_timeouts)
+TEST(a_voter_of_stock_servers_is_bound_to_a_shard_for_two_timeouts)
 {
     start(0);
     asks(5, 9);
@@ -56,9 +56,8 @@ START_TEST(a_voter_of_stock_servers_is_bound_to_a_shard_for_two_timeouts)
     asks(6, 13);
     ck_assert_uint_eq(s.core->vote.pending_n, 1);
 }
-END_TEST
 
-START_TEST(a_voter_of_our_kind_is_bound_to_one_replica_for_a_shorter_time)
+TEST(a_voter_of_our_kind_is_bound_to_one_replica_for_a_shorter_time)
 {
     start(2);
     asks(5, 9);
@@ -75,9 +74,8 @@ START_TEST(a_voter_of_our_kind_is_bound_to_one_replica_for_a_shorter_time)
     asks(6, 13);
     ck_assert_uint_eq(s.core->vote.pending_n, 1);
 }
-END_TEST
 
-START_TEST(whoever_has_the_place_of_the_one_voted_for_is_another)
+TEST(whoever_has_the_place_of_the_one_voted_for_is_another)
 {
     start(2);
     asks(5, 9);
@@ -85,17 +83,5 @@ START_TEST(whoever_has_the_place_of_the_one_voted_for_is_another)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(5)});
     ck_assert_uint_eq(past_of(s.core, 1)->voted_for, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_auth_request_again");
-    TCase *tc = tcase_create("recv_auth_request_again");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, a_voter_of_stock_servers_is_bound_to_a_shard_for_two_timeouts);
-    tcase_add_test(tc, a_voter_of_our_kind_is_bound_to_one_replica_for_a_shorter_time);
-    tcase_add_test(tc, whoever_has_the_place_of_the_one_voted_for_is_another);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -44,7 +44,7 @@ static void is_challenged(int how)
                    &h);
 }
 
-START_TEST(a_master_whose_replica_takes_over_moves_no_slot)
+TEST(a_master_whose_replica_takes_over_moves_no_slot, .loops = CHALLENGES)
 {
     start_importing();
     is_challenged(_i);
@@ -54,9 +54,8 @@ START_TEST(a_master_whose_replica_takes_over_moves_no_slot)
     ck_assert_uint_eq(own_epoch(), 1);
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_STABLE, SOURCE, SELF), HS_CMD_OK);
 }
-END_TEST
 
-START_TEST(a_failed_attempt_blocks_moves_only_for_a_time)
+TEST(a_failed_attempt_blocks_moves_only_for_a_time, .loops = CHALLENGES)
 {
     start_importing();
     is_challenged(_i);
@@ -65,9 +64,8 @@ START_TEST(a_failed_attempt_blocks_moves_only_for_a_time)
     pass_ms(TICK_MS);
     ck_assert(!core_is_switching_over(s.core));
 }
-END_TEST
 
-START_TEST(a_released_slot_gets_an_owner_but_no_new_epoch)
+TEST(a_released_slot_gets_an_owner_but_no_new_epoch)
 {
     start_importing();
     is_challenged(BY_SWITCHOVER);
@@ -78,7 +76,6 @@ START_TEST(a_released_slot_gets_an_owner_but_no_new_epoch)
     ck_assert_uint_eq(s.core->slots.owner[SOURCE], SELF);
     ck_assert_uint_eq(own_epoch(), 1);
 }
-END_TEST
 
 /* ---- the winner ---- */
 
@@ -111,7 +108,7 @@ static const struct {
     {WON_EPOCH, 2 * T, true},
 };
 
-START_TEST(the_winner_outbids_its_predecessor_and_takes_its_import)
+TEST(the_winner_outbids_its_predecessor_and_takes_its_import, .loops = ROWS(claims))
 {
     start_as_replica(HS_FAILOVER_TAKEOVER);
     ck_assert_uint_eq(own_epoch(), WON_EPOCH);
@@ -122,9 +119,8 @@ START_TEST(the_winner_outbids_its_predecessor_and_takes_its_import)
     ck_assert_uint_eq(s.core->slots.owner[SOURCE], claims[_i].stays ? SELF : OLD);
     ck_assert((own_epoch() > claims[_i].epoch + 1) == claims[_i].stays);
 }
-END_TEST
 
-START_TEST(a_predecessor_that_has_stepped_down_can_win_again)
+TEST(a_predecessor_that_has_stepped_down_can_win_again, .loops = 2)
 {
     struct hs_hdr replica = as_replica(claim_of(OLD, WON_EPOCH, OLD, OLD), SELF);
 
@@ -136,9 +132,8 @@ START_TEST(a_predecessor_that_has_stepped_down_can_win_again)
     old_master_claims(WON_EPOCH + 1);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, OLD);
 }
-END_TEST
 
-START_TEST(a_forced_election_starts_again_after_its_masters_import)
+TEST(a_forced_election_starts_again_after_its_masters_import)
 {
     start_as_replica(HS_FAILOVER_FORCE);
     solo_saved(&s);
@@ -148,21 +143,5 @@ START_TEST(a_forced_election_starts_again_after_its_masters_import)
     pass_ms(TICK_MS);
     ck_assert_uint_eq(s.core->election.epoch, WON_EPOCH + 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/succession");
-    TCase *tc = tcase_create("succession");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_loop_test(tc, a_master_whose_replica_takes_over_moves_no_slot, 0, CHALLENGES);
-    tcase_add_loop_test(tc, a_failed_attempt_blocks_moves_only_for_a_time, 0, CHALLENGES);
-    tcase_add_test(tc, a_released_slot_gets_an_owner_but_no_new_epoch);
-    tcase_add_loop_test(tc, the_winner_outbids_its_predecessor_and_takes_its_import, 0,
-                        sizeof(claims) / sizeof(claims[0]));
-    tcase_add_loop_test(tc, a_predecessor_that_has_stepped_down_can_win_again, 0, 2);
-    tcase_add_test(tc, a_forced_election_starts_again_after_its_masters_import);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -56,7 +56,7 @@ static void ask_while_down(uint32_t down_n, uint32_t *voter_n, uint32_t *other_n
     solo_fini(&s);
 }
 
-START_TEST(voters_ask_each_other_when_nearly_all_are_needed_for_a_verdict)
+TEST(voters_ask_each_other_when_nearly_all_are_needed_for_a_verdict)
 {
     uint32_t voter_n, other_n;
 
@@ -67,7 +67,6 @@ START_TEST(voters_ask_each_other_when_nearly_all_are_needed_for_a_verdict)
     ck_assert_uint_eq(other_n, 0);
     solo_start(&s, solo_topo(1)); /* for teardown() */
 }
-END_TEST
 
 /* 1 is a master that failed, 3 its replica; 2 may have won its slot. How many PINGs
  * does 3 get? */
@@ -97,13 +96,12 @@ static uint32_t pings_of_a_sibling(bool replaced)
 }
 
 /* Stock servers do not tell when they follow another master. */
-START_TEST(replicas_of_a_master_that_was_replaced_are_asked_whom_they_follow)
+TEST(replicas_of_a_master_that_was_replaced_are_asked_whom_they_follow)
 {
     ck_assert_uint_eq(pings_of_a_sibling(false), 0);
     ck_assert_uint_eq(pings_of_a_sibling(true), 1);
     solo_start(&s, solo_topo(1)); /* for teardown() */
 }
-END_TEST
 
 /* A replica tells of its new master on one connection, and `after_ms` later an answer of
  * before that arrives on the other one. Is it asked for the truth? */
@@ -141,24 +139,12 @@ static bool asks_who_told_two_things(int64_t after_ms)
     return pings_n == 1;
 }
 
-START_TEST(who_told_two_things_at_once_is_asked)
+TEST(who_told_two_things_at_once_is_asked)
 {
     ck_assert(asks_who_told_two_things(0));
     ck_assert(asks_who_told_two_things(900));
     ck_assert(!asks_who_told_two_things(1100));
     solo_start(&s, solo_topo(1)); /* for teardown() */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/deadlines_gossip");
-    TCase *tc = tcase_create("deadlines_gossip");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, voters_ask_each_other_when_nearly_all_are_needed_for_a_verdict);
-    tcase_add_test(tc, replicas_of_a_master_that_was_replaced_are_asked_whom_they_follow);
-    tcase_add_test(tc, who_told_two_things_at_once_is_asked);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -39,7 +39,7 @@ static void talk(int64_t ms)
     }
 }
 
-START_TEST(a_connection_that_brings_nothing_is_made_anew_though_its_node_is_heard)
+TEST(a_connection_that_brings_nothing_is_made_anew_though_its_node_is_heard)
 {
     start_connected();
     int64_t asked = s.core->hot[1].ping_sent;
@@ -57,9 +57,8 @@ START_TEST(a_connection_that_brings_nothing_is_made_anew_though_its_node_is_hear
     ck_assert_uint_eq(s.core->counters[COUNT_links_reset], 2);
     ck_assert_uint_eq(s.core->hot[1].flags & HS_NODE_PFAIL, 0);
 }
-END_TEST
 
-START_TEST(a_connection_that_brings_late_answers_stays)
+TEST(a_connection_that_brings_late_answers_stays)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -71,7 +70,6 @@ START_TEST(a_connection_that_brings_late_answers_stays)
     ck_assert_uint_eq(s.core->counters[COUNT_links_reset], 0);
     ck_assert_ptr_nonnull(core_link(s.core, to));
 }
-END_TEST
 
 /* ---- nodes that refuse ---- */
 
@@ -98,7 +96,7 @@ static void start_refused(uint32_t node_timeout_ms)
     refuse();
 }
 
-START_TEST(pauses_between_attempts_double_up_to_four_seconds)
+TEST(pauses_between_attempts_double_up_to_four_seconds)
 {
     static const int64_t pauses_ms[] = {200, 400, 800, 1600, 3200, 4000, 4000, 4000, 4000, 4000};
 
@@ -106,18 +104,16 @@ START_TEST(pauses_between_attempts_double_up_to_four_seconds)
     for (uint32_t i = 0; i < sizeof(pauses_ms) / sizeof(pauses_ms[0]); i++)
         ck_assert_int_eq(refuse(), pauses_ms[i]);
 }
-END_TEST
 
 /* Or a partition that is over goes on for those who had given each other up. */
-START_TEST(a_pause_is_half_a_node_timeout_at_most)
+TEST(a_pause_is_half_a_node_timeout_at_most)
 {
     start_refused(1000);
     for (int i = 0; i < 8; i++)
         ck_assert_int_le(refuse(), 500);
 }
-END_TEST
 
-START_TEST(a_node_that_is_heard_from_is_connected_to_at_once)
+TEST(a_node_that_is_heard_from_is_connected_to_at_once)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -129,7 +125,6 @@ START_TEST(a_node_that_is_heard_from_is_connected_to_at_once)
     ck_assert_int_le(refuse(), TICK_MS);
     ck_assert_int_eq(refuse(), 4000); /* it was for that once */
 }
-END_TEST
 
 /* Answers all who are connected to, and then breaks all connections. */
 static void start_broken(uint32_t nodes, uint32_t connects_max)
@@ -166,7 +161,7 @@ static void step_refused(int64_t *tried_at)
     }
 }
 
-START_TEST(a_node_that_refuses_is_suspected_one_and_a_half_timeouts_after_its_last_pong)
+TEST(a_node_that_refuses_is_suspected_one_and_a_half_timeouts_after_its_last_pong)
 {
     int64_t tried_at[2] = {0}, pong;
 
@@ -178,10 +173,9 @@ START_TEST(a_node_that_refuses_is_suspected_one_and_a_half_timeouts_after_its_la
     }
     ck_assert_int_gt(s.now.mono.ms - pong, 1500);
 }
-END_TEST
 
 /* Our own bound is nobody's fault. */
-START_TEST(a_node_is_not_waited_for_before_it_was_tried)
+TEST(a_node_is_not_waited_for_before_it_was_tried)
 {
     enum { NODES = 32 };
     int64_t tried_at[NODES] = {0};
@@ -204,22 +198,5 @@ START_TEST(a_node_is_not_waited_for_before_it_was_tried)
     ck_assert_uint_gt(late, 0);
     ck_assert_uint_gt(suspected, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/deadlines_reconnect");
-    TCase *tc = tcase_create("deadlines_reconnect");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_connection_that_brings_nothing_is_made_anew_though_its_node_is_heard);
-    tcase_add_test(tc, a_connection_that_brings_late_answers_stays);
-    tcase_add_test(tc, pauses_between_attempts_double_up_to_four_seconds);
-    tcase_add_test(tc, a_pause_is_half_a_node_timeout_at_most);
-    tcase_add_test(tc, a_node_that_is_heard_from_is_connected_to_at_once);
-    tcase_add_test(tc,
-                   a_node_that_refuses_is_suspected_one_and_a_half_timeouts_after_its_last_pong);
-    tcase_add_test(tc, a_node_is_not_waited_for_before_it_was_tried);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -90,7 +90,7 @@ static int64_t accused_within(int64_t ms, bool refused)
     return -1;
 }
 
-START_TEST(who_is_gone_for_longer_than_a_restart_is_accused)
+TEST(who_is_gone_for_longer_than_a_restart_is_accused)
 {
     start(RESTART_MS, true);
     ends(to);
@@ -100,9 +100,8 @@ START_TEST(who_is_gone_for_longer_than_a_restart_is_accused)
     ck_assert_int_le(ms, RESTART_MS + 2 * TICK_MS);
     ck_assert_uint_eq(s.core->counters[COUNT_pfail_refused], 1);
 }
-END_TEST
 
-START_TEST(other_voters_are_told_at_once_that_somebody_is_gone)
+TEST(other_voters_are_told_at_once_that_somebody_is_gone)
 {
     uint32_t told = 0;
 
@@ -115,7 +114,6 @@ START_TEST(other_voters_are_told_at_once_that_somebody_is_gone)
         told += solo_pings_to(&s, i) > 0;
     ck_assert_uint_eq(told, VOTERS - 2);
 }
-END_TEST
 
 static const struct {
     uint32_t restart_timeout_ms;
@@ -127,7 +125,7 @@ static const struct {
     {RESTART_MS, true, true, false}, /* its own connection to us is there: it lives */
 };
 
-START_TEST(less_evidence_is_left_to_the_node_timeout)
+TEST(less_evidence_is_left_to_the_node_timeout, .loops = ROWS(well))
 {
     start(well[_i].restart_timeout_ms, well[_i].voter);
     ends(to);
@@ -135,9 +133,8 @@ START_TEST(less_evidence_is_left_to_the_node_timeout)
         ends(from);
     ck_assert_int_eq(accused_within(5000, well[_i].refused), -1);
 }
-END_TEST
 
-START_TEST(who_is_back_in_time_is_well_and_has_that_time_again)
+TEST(who_is_back_in_time_is_well_and_has_that_time_again)
 {
     start(RESTART_MS, true);
     ends(to);
@@ -148,10 +145,9 @@ START_TEST(who_is_back_in_time_is_well_and_has_that_time_again)
     ck_assert_int_eq(accused_within(RESTART_MS - TICK_MS, true), -1);
     ck_assert_int_ge(accused_within(5000, true), 0);
 }
-END_TEST
 
 /* Its replica says that it will not stand, or is gone as well. */
-START_TEST(a_master_that_nobody_can_replace_is_left_to_the_node_timeout)
+TEST(a_master_that_nobody_can_replace_is_left_to_the_node_timeout, .loops = 2)
 {
     start(RESTART_MS, true);
     ends(to);
@@ -164,9 +160,8 @@ START_TEST(a_master_that_nobody_can_replace_is_left_to_the_node_timeout)
     }
     ck_assert_int_eq(accused_within(5000, true), -1);
 }
-END_TEST
 
-START_TEST(who_was_never_there_is_not_gone)
+TEST(who_was_never_there_is_not_gone)
 {
     start(RESTART_MS, true);
     s.core->out = &s.acts;
@@ -174,11 +169,10 @@ START_TEST(who_was_never_there_is_not_gone)
     core_close_outbound(s.core, SUSPECT, 0); /* we ended both */
     ck_assert_int_eq(accused_within(5000, true), -1);
 }
-END_TEST
 
 /* Where there are no digests its report goes with the PINGs that are due, as those of stock
  * servers do: also after we stood still, or when its own connections bring something again. */
-START_TEST(nobody_is_told_at_once_of_who_is_silent)
+TEST(nobody_is_told_at_once_of_who_is_silent, .loops = 2)
 {
     start(RESTART_MS, true);
     ck_assert_int_ge(accused_within(30000, false), 0);
@@ -194,9 +188,8 @@ START_TEST(nobody_is_told_at_once_of_who_is_silent)
     }
     ck_assert(is_accused());
 }
-END_TEST
 
-START_TEST(a_refusal_counts_after_a_stall_of_this_node)
+TEST(a_refusal_counts_after_a_stall_of_this_node)
 {
     start(RESTART_MS, true);
     ends(to);
@@ -205,23 +198,5 @@ START_TEST(a_refusal_counts_after_a_stall_of_this_node)
     ck_assert_int_gt(s.core->pause.pfail_after, s.now.mono.ms + 5000);
     ck_assert_int_ge(accused_within(2 * TICK_MS, true), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/refused");
-    TCase *tc = tcase_create("refused");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, who_is_gone_for_longer_than_a_restart_is_accused);
-    tcase_add_test(tc, other_voters_are_told_at_once_that_somebody_is_gone);
-    tcase_add_loop_test(tc, less_evidence_is_left_to_the_node_timeout, 0,
-                        sizeof(well) / sizeof(well[0]));
-    tcase_add_test(tc, who_is_back_in_time_is_well_and_has_that_time_again);
-    tcase_add_loop_test(tc, a_master_that_nobody_can_replace_is_left_to_the_node_timeout, 0, 2);
-    tcase_add_test(tc, who_was_never_there_is_not_gone);
-    tcase_add_loop_test(tc, nobody_is_told_at_once_of_who_is_silent, 0, 2);
-    tcase_add_test(tc, a_refusal_counts_after_a_stall_of_this_node);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

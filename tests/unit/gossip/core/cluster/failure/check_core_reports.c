@@ -50,7 +50,7 @@ static void accuse_all(void)
     hs_core_check(s.core);
 }
 
-START_TEST(every_accuser_counts_for_whom_it_accuses)
+TEST(every_accuser_counts_for_whom_it_accuses)
 {
     struct hs_accuser told[N];
 
@@ -68,11 +68,10 @@ START_TEST(every_accuser_counts_for_whom_it_accuses)
             ck_assert_int_eq(core_report_drop(s.core, about, by), accuses(by, about));
     hs_core_check(s.core);
 }
-END_TEST
 
 /* Spans of time are numbered; 149 days after its host's start with a node timeout of 100 ms, and
  * four years with one of 1 s, there are more than 32 bits have. */
-START_TEST(the_numbers_of_spans_may_come_round)
+TEST(the_numbers_of_spans_may_come_round)
 {
     const int64_t span_ms = 15000 / 32;
     const uint64_t spans[] = {UINT64_C(255) * 128 * 131072, UINT64_C(1) << 32};
@@ -89,9 +88,8 @@ START_TEST(the_numbers_of_spans_may_come_round)
         core_report_drop(s.core, 5, 2);
     }
 }
-END_TEST
 
-START_TEST(a_view_names_the_first_accusers_and_since_when)
+TEST(a_view_names_the_first_accusers_and_since_when)
 {
     core_report_add(s.core, 5, 2);
     s.core->now.mono.ms += 3000;
@@ -108,9 +106,8 @@ START_TEST(a_view_names_the_first_accusers_and_since_when)
     ck_assert_uint_eq(t->nodes[6].accusers_n, 0);
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(whose_verdict_was_heard_is_named_until_it_leaves)
+TEST(whose_verdict_was_heard_is_named_until_it_leaves)
 {
     core_mark_fail(s.core, 5, 3, 0);
     core_mark_fail(s.core, 6, NIL16, 0);
@@ -124,10 +121,9 @@ START_TEST(whose_verdict_was_heard_is_named_until_it_leaves)
     ck_assert_uint_eq(t->nodes[4].accusers_n, 0); /* it has moved up */
     hs_topo_destroy(t);
 }
-END_TEST
 
 /* The suspects leave with their rows, and the next ones get them, with the same accusers. */
-START_TEST(a_row_begins_without_the_reports_of_its_last_suspect)
+TEST(a_row_begins_without_the_reports_of_its_last_suspect)
 {
     accuse_all();
     for (uint16_t about = 1; about <= SUSPECTS; about++)
@@ -139,9 +135,8 @@ START_TEST(a_row_begins_without_the_reports_of_its_last_suspect)
     }
     hs_core_check(s.core);
 }
-END_TEST
 
-START_TEST(an_accuser_that_left_is_not_taken_for_the_next_one)
+TEST(an_accuser_that_left_is_not_taken_for_the_next_one)
 {
     struct hs_accuser told[N];
     struct hs_node_id about = s.core->hot[4].id, by[2] = {s.core->hot[2].id, s.core->hot[3].id};
@@ -156,11 +151,10 @@ START_TEST(an_accuser_that_left_is_not_taken_for_the_next_one)
     ck_assert_mem_eq(&told[1].id, &by[0], sizeof(about));
     ck_assert_uint_eq(core_report_count(s.core, 5), 0); /* and not what that one said */
 }
-END_TEST
 
 /* Whoever speaks of a suspect gives its row back when the reports in it are too old, or
  * those who accuse others for the first time might find none. */
-START_TEST(rows_come_back_from_accusers_that_fell_silent)
+TEST(rows_come_back_from_accusers_that_fell_silent)
 {
     for (uint16_t about = 2; about <= N / 2 + 2; about++)
         ck_assert(core_report_add(s.core, about, 1)); /* all rows there are */
@@ -170,21 +164,5 @@ START_TEST(rows_come_back_from_accusers_that_fell_silent)
         ck_assert(!core_report_drop(s.core, about, N - 2));
     ck_assert(core_report_add(s.core, N - 1, 2));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/reports");
-    TCase *tc = tcase_create("reports");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, every_accuser_counts_for_whom_it_accuses);
-    tcase_add_test(tc, the_numbers_of_spans_may_come_round);
-    tcase_add_test(tc, a_view_names_the_first_accusers_and_since_when);
-    tcase_add_test(tc, whose_verdict_was_heard_is_named_until_it_leaves);
-    tcase_add_test(tc, a_row_begins_without_the_reports_of_its_last_suspect);
-    tcase_add_test(tc, an_accuser_that_left_is_not_taken_for_the_next_one);
-    tcase_add_test(tc, rows_come_back_from_accusers_that_fell_silent);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

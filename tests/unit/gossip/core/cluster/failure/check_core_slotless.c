@@ -66,7 +66,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(three_marked_members_make_a_verdict_for_marked_members)
+TEST(three_marked_members_make_a_verdict_for_marked_members)
 {
     start(1);
     pong(1, true);
@@ -79,9 +79,8 @@ START_TEST(three_marked_members_make_a_verdict_for_marked_members)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL),
                       4 + (cold_of(s.core, SUSPECT)->link_state == LINK_UP));
 }
-END_TEST
 
-START_TEST(an_unmarked_member_is_not_judged)
+TEST(an_unmarked_member_is_not_judged)
 {
     start(SUSPECT);
     for (uint16_t i = 1; i < SUSPECT; i++)
@@ -91,9 +90,8 @@ START_TEST(an_unmarked_member_is_not_judged)
     ck_assert(!hs_topo_is_membership(t));
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(confirmations_do_not_count_as_votes_once_there_are_slots)
+TEST(confirmations_do_not_count_as_votes_once_there_are_slots)
 {
     start(0);
     pong(2, true);
@@ -106,9 +104,8 @@ START_TEST(confirmations_do_not_count_as_votes_once_there_are_slots)
     pong(1, true);
     ck_assert(has_failed());
 }
-END_TEST
 
-START_TEST(a_node_that_knows_slots_ignores_a_verdict_without_voters)
+TEST(a_node_that_knows_slots_ignores_a_verdict_without_voters)
 {
     struct hs_node_id id = solo_id(SUSPECT);
 
@@ -123,17 +120,5 @@ START_TEST(a_node_that_knows_slots_ignores_a_verdict_without_voters)
     solo_frame(&s, links[2], hs_wire_build_fail(s.frame, &id));
     ck_assert(has_failed());
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core slotless");
-    TCase *t = tcase_create("slotless");
-    tcase_add_checked_fixture(t, NULL, teardown);
-    tcase_add_test(t, three_marked_members_make_a_verdict_for_marked_members);
-    tcase_add_test(t, an_unmarked_member_is_not_judged);
-    tcase_add_test(t, confirmations_do_not_count_as_votes_once_there_are_slots);
-    tcase_add_test(t, a_node_that_knows_slots_ignores_a_verdict_without_voters);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

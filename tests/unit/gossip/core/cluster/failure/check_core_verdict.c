@@ -43,7 +43,7 @@ static void ids_of(int j, uint16_t ix[N])
         ix[i] = i == j ? NIL16 : world_find(&w, i, j);
 }
 
-START_TEST(a_dead_node_is_fail_everywhere_within_two_timeouts_and_two_seconds)
+TEST(a_dead_node_is_fail_everywhere_within_two_timeouts_and_two_seconds)
 {
     uint16_t ix[N];
     ids_of(4, ix);
@@ -55,7 +55,6 @@ START_TEST(a_dead_node_is_fail_everywhere_within_two_timeouts_and_two_seconds)
         ck_assert_uint_gt(core_report_count(core(i), ix[i]), 0); /* and others still say so */
     }
 }
-END_TEST
 
 static uint64_t measured(int i, enum hs_core_histogram which)
 {
@@ -66,7 +65,7 @@ static uint64_t measured(int i, enum hs_core_histogram which)
     return n;
 }
 
-START_TEST(the_time_to_a_verdict_and_of_a_pong_are_measured)
+TEST(the_time_to_a_verdict_and_of_a_pong_are_measured)
 {
     uint64_t pongs = measured(0, HS_CORE_PONG_MS);
     ck_assert_uint_gt(pongs, 4);
@@ -82,9 +81,8 @@ START_TEST(the_time_to_a_verdict_and_of_a_pong_are_measured)
     }
     ck_assert_uint_ge(agreed, 1);
 }
-END_TEST
 
-START_TEST(nobody_is_accused_before_a_timeout_of_silence)
+TEST(nobody_is_accused_before_a_timeout_of_silence)
 {
     uint16_t ix[N];
     ids_of(4, ix);
@@ -93,9 +91,8 @@ START_TEST(nobody_is_accused_before_a_timeout_of_silence)
     for (int i = 0; i < 4; i++)
         ck_assert_uint_eq(flags_in(i, ix[i]), 0);
 }
-END_TEST
 
-START_TEST(a_minority_suspects_but_does_not_judge)
+TEST(a_minority_suspects_but_does_not_judge)
 {
     for (int i = 1; i < 4; i++)
         w.node[i].deaf = true; /* 0 and 4 cannot reach three of five */
@@ -105,9 +102,8 @@ START_TEST(a_minority_suspects_but_does_not_judge)
     ck_assert(!core(0)->state.ok);
     ck_assert(!core(4)->state.ok);
 }
-END_TEST
 
-START_TEST(who_begins_and_ceases_to_accuse_whom_is_told_once)
+TEST(who_begins_and_ceases_to_accuse_whom_is_told_once)
 {
     for (int i = 1; i < 4; i++)
         w.node[i].deaf = true;
@@ -121,10 +117,9 @@ START_TEST(who_begins_and_ceases_to_accuse_whom_is_told_once)
     ck_assert_uint_ge(w.node[0].notes[HS_NOTE_REPORT_DROPPED], 3);
     ck_assert_uint_eq(w.node[0].notes[HS_NOTE_REPORT_DROPPED], w.node[0].notes[HS_NOTE_REPORTED]);
 }
-END_TEST
 
 /* Of two voters neither can be judged by the other alone. */
-START_TEST(a_suspicion_is_withdrawn_when_the_node_answers)
+TEST(a_suspicion_is_withdrawn_when_the_node_answers)
 {
     world_fini(&w);
     world_init(&w, TIMEOUT_MS);
@@ -144,9 +139,8 @@ START_TEST(a_suspicion_is_withdrawn_when_the_node_answers)
     ck_assert_uint_eq(w.node[0].notes[HS_NOTE_FAIL], 0);
     ck_assert(core(0)->state.ok);
 }
-END_TEST
 
-START_TEST(a_majority_that_was_cut_apart_comes_together_again)
+TEST(a_majority_that_was_cut_apart_comes_together_again)
 {
     w.node[1].deaf = w.node[2].deaf = w.node[3].deaf = true;
     world_run(&w, 3 * TIMEOUT_MS);
@@ -156,9 +150,8 @@ START_TEST(a_majority_that_was_cut_apart_comes_together_again)
         ck_assert(core(i)->state.ok);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_failed_master_that_returns_is_cleared_after_two_timeouts)
+TEST(a_failed_master_that_returns_is_cleared_after_two_timeouts)
 {
     uint16_t ix[N];
     ids_of(4, ix);
@@ -175,9 +168,8 @@ START_TEST(a_failed_master_that_returns_is_cleared_after_two_timeouts)
     ck_assert(world_agrees(&w));
     ck_assert(core(4)->state.ok);
 }
-END_TEST
 
-START_TEST(a_restarted_node_comes_back)
+TEST(a_restarted_node_comes_back)
 {
     world_kill(&w, 2);
     world_run(&w, 3 * TIMEOUT_MS);
@@ -187,9 +179,8 @@ START_TEST(a_restarted_node_comes_back)
         ck_assert(core(i)->state.ok);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(one_node_that_stood_still_accuses_nobody)
+TEST(one_node_that_stood_still_accuses_nobody)
 {
     int64_t away_ms = 3 * TIMEOUT_MS;
     /* The others go on; node 0 is not run, and what was sent to it waits. */
@@ -203,9 +194,8 @@ START_TEST(one_node_that_stood_still_accuses_nobody)
         ck_assert_uint_eq(w.node[i].notes[HS_NOTE_PFAIL], 0);
     }
 }
-END_TEST
 
-START_TEST(a_verdict_reaches_those_who_did_not_reach_it_themselves)
+TEST(a_verdict_reaches_those_who_did_not_reach_it_themselves)
 {
     uint16_t ix[N];
     ids_of(4, ix);
@@ -220,9 +210,8 @@ START_TEST(a_verdict_reaches_those_who_did_not_reach_it_themselves)
     ck_assert_uint_ge(declared, 1);
     ck_assert_uint_ge(heard, 2);
 }
-END_TEST
 
-START_TEST(a_dead_node_whose_address_another_took_is_found_dead)
+TEST(a_dead_node_whose_address_another_took_is_found_dead)
 {
     uint16_t ix[N];
     ids_of(4, ix);
@@ -241,7 +230,6 @@ START_TEST(a_dead_node_whose_address_another_took_is_found_dead)
         ck_assert_uint_eq(flags_in(i, ix[i]), HS_NODE_FAIL);
     }
 }
-END_TEST
 
 /* ---- reports, one core at a time ---- */
 
@@ -255,14 +243,13 @@ static uint32_t accusers(int about)
     return core_report_count(core(0), world_find(&w, 0, about));
 }
 
-START_TEST(the_same_accuser_twice_counts_once)
+TEST(the_same_accuser_twice_counts_once)
 {
     accuse(1, 4);
     accuse(1, 4);
     accuse(2, 4);
     ck_assert_uint_eq(accusers(4), 2);
 }
-END_TEST
 
 /* Two timeouts, and at most the rest of the span the report was made in. */
 static const struct {
@@ -275,15 +262,14 @@ static const struct {
             {5 * TIMEOUT_MS, 0},
             {16 * TIMEOUT_MS, 0}};
 
-START_TEST(a_report_counts_for_two_timeouts)
+TEST(a_report_counts_for_two_timeouts, .loops = ROWS(ages))
 {
     accuse(1, 4);
     core(0)->now.mono.ms += ages[_i].age_ms;
     ck_assert_uint_eq(accusers(4), ages[_i].counted);
 }
-END_TEST
 
-START_TEST(a_repeated_report_stays_young)
+TEST(a_repeated_report_stays_young)
 {
     accuse(1, 4);
     for (int i = 0; i < 40; i++) {
@@ -292,9 +278,8 @@ START_TEST(a_repeated_report_stays_young)
         ck_assert_uint_eq(accusers(4), 1);
     }
 }
-END_TEST
 
-START_TEST(expired_stamps_never_come_round_again)
+TEST(expired_stamps_never_come_round_again)
 {
     accuse(1, 4);
     for (int i = 0; i < 400; i++) { /* node 2 keeps the row; 1 never repeats itself */
@@ -304,9 +289,8 @@ START_TEST(expired_stamps_never_come_round_again)
             ck_assert_uint_eq(accusers(4), 1);
     }
 }
-END_TEST
 
-START_TEST(a_withdrawn_report_does_not_count)
+TEST(a_withdrawn_report_does_not_count)
 {
     accuse(1, 4);
     accuse(2, 4);
@@ -314,17 +298,15 @@ START_TEST(a_withdrawn_report_does_not_count)
     core_report_drop(core(0), world_find(&w, 0, 4), world_find(&w, 0, 3)); /* made none */
     ck_assert_uint_eq(accusers(4), 1);
 }
-END_TEST
 
-START_TEST(only_voters_reports_count)
+TEST(only_voters_reports_count)
 {
     core_slots_clear(core(0), world_find(&w, 0, 1));
     accuse(1, 4);
     ck_assert_uint_eq(accusers(4), 0);
 }
-END_TEST
 
-START_TEST(a_removed_accusers_report_goes_with_it)
+TEST(a_removed_accusers_report_goes_with_it)
 {
     accuse(1, 4);
     accuse(2, 4);
@@ -332,9 +314,8 @@ START_TEST(a_removed_accusers_report_goes_with_it)
     core_node_remove(core(0), world_find(&w, 0, 1));
     ck_assert_uint_eq(accusers(4), 1);
 }
-END_TEST
 
-START_TEST(rows_are_given_back)
+TEST(rows_are_given_back)
 {
     for (int round = 0; round < 1000; round++) {
         accuse(1, 2 + round % 3);
@@ -343,40 +324,5 @@ START_TEST(rows_are_given_back)
     ck_assert_uint_le(core(0)->reports.rows_used, 1);
     ck_assert_uint_eq(core(0)->counters[COUNT_reports_refused], 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/failure");
-    TCase *tc = tcase_create("detection");
-    TCase *reports = tcase_create("reports");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, the_time_to_a_verdict_and_of_a_pong_are_measured);
-    tcase_add_test(tc, a_dead_node_is_fail_everywhere_within_two_timeouts_and_two_seconds);
-    tcase_add_test(tc, nobody_is_accused_before_a_timeout_of_silence);
-    tcase_add_test(tc, a_minority_suspects_but_does_not_judge);
-    tcase_add_test(tc, who_begins_and_ceases_to_accuse_whom_is_told_once);
-    tcase_add_test(tc, a_suspicion_is_withdrawn_when_the_node_answers);
-    tcase_add_test(tc, a_majority_that_was_cut_apart_comes_together_again);
-    tcase_add_test(tc, a_failed_master_that_returns_is_cleared_after_two_timeouts);
-    tcase_add_test(tc, a_restarted_node_comes_back);
-    tcase_add_test(tc, one_node_that_stood_still_accuses_nobody);
-    tcase_add_test(tc, a_verdict_reaches_those_who_did_not_reach_it_themselves);
-    tcase_add_test(tc, a_dead_node_whose_address_another_took_is_found_dead);
-    tcase_add_checked_fixture(reports, setup, teardown);
-    tcase_set_timeout(reports, 120);
-    tcase_add_test(reports, the_same_accuser_twice_counts_once);
-    tcase_add_loop_test(reports, a_report_counts_for_two_timeouts, 0,
-                        (int)(sizeof(ages) / sizeof(ages[0])));
-    tcase_add_test(reports, a_repeated_report_stays_young);
-    tcase_add_test(reports, expired_stamps_never_come_round_again);
-    tcase_add_test(reports, a_withdrawn_report_does_not_count);
-    tcase_add_test(reports, only_voters_reports_count);
-    tcase_add_test(reports, a_removed_accusers_report_goes_with_it);
-    tcase_add_test(reports, rows_are_given_back);
-    suite_add_tcase(s, tc);
-    suite_add_tcase(s, reports);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

@@ -19,7 +19,7 @@ static void teardown(void)
 }
 
 /* So that answers go out between them. */
-START_TEST(a_verdict_waits_for_the_next_slice_if_this_one_is_full)
+TEST(a_verdict_waits_for_the_next_slice_if_this_one_is_full)
 {
     static const struct {
         uint32_t sent_n; /* messages about verdicts in this slice before */
@@ -46,7 +46,6 @@ START_TEST(a_verdict_waits_for_the_next_slice_if_this_one_is_full)
             solo_fini(&s);
     }
 }
-END_TEST
 
 /* We are the only voter and connected to PEERS nodes; two others are dead, and in
  * this slice sent_n messages about verdicts were sent. */
@@ -89,7 +88,7 @@ static unsigned told(uint16_t to)
     return seen;
 }
 
-START_TEST(a_node_is_told_of_all_verdicts_at_once)
+TEST(a_node_is_told_of_all_verdicts_at_once)
 {
     start_with_two_verdicts(0);
     for (uint16_t ix = 1; ix <= PEERS; ix++)
@@ -98,9 +97,8 @@ START_TEST(a_node_is_told_of_all_verdicts_at_once)
     solo_tick(&s, 10);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), 0);
 }
-END_TEST
 
-START_TEST(who_is_not_told_in_one_slice_is_told_in_the_next)
+TEST(who_is_not_told_in_one_slice_is_told_in_the_next)
 {
     start_with_two_verdicts(SLICE_FAILS_MAX - 5);
     for (uint16_t ix = 1; ix <= PEERS; ix++)
@@ -111,9 +109,8 @@ START_TEST(who_is_not_told_in_one_slice_is_told_in_the_next)
         ck_assert_uint_eq(told(ix), ix <= 2 ? 0 : 3);
     ck_assert(!core_has_fails_to_send(s.core));
 }
-END_TEST
 
-START_TEST(a_single_verdict_goes_on_in_the_next_slice_too)
+TEST(a_single_verdict_goes_on_in_the_next_slice_too)
 {
     start_with_two_verdicts(SLICE_FAILS_MAX);
     core_node_flags(s.core, DEAD_B, 0, HS_NODE_FAIL);
@@ -128,9 +125,8 @@ START_TEST(a_single_verdict_goes_on_in_the_next_slice_too)
     solo_tick(&s, 10);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), PEERS - 2);
 }
-END_TEST
 
-START_TEST(nobody_is_told_of_a_verdict_that_was_taken_back)
+TEST(nobody_is_told_of_a_verdict_that_was_taken_back)
 {
     start_with_two_verdicts(SLICE_FAILS_MAX - 5);
     core_node_flags(s.core, DEAD_B, 0, HS_NODE_FAIL);
@@ -138,9 +134,8 @@ START_TEST(nobody_is_told_of_a_verdict_that_was_taken_back)
     for (uint16_t ix = 1; ix <= PEERS; ix++)
         ck_assert_uint_eq(told(ix), ix <= 2 ? 0 : 1);
 }
-END_TEST
 
-START_TEST(a_verdict_that_is_reached_again_is_told_to_everybody_again)
+TEST(a_verdict_that_is_reached_again_is_told_to_everybody_again)
 {
     start_with_two_verdicts(SLICE_FAILS_MAX - 5);
     core_node_flags(s.core, DEAD_B, 0, HS_NODE_FAIL);
@@ -149,7 +144,6 @@ START_TEST(a_verdict_that_is_reached_again_is_told_to_everybody_again)
     solo_tick(&s, 10);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), 2 * 3 + PEERS);
 }
-END_TEST
 
 /* Two verdicts wait, and DEAD_B's place has another node with these flags. */
 static void start_with_a_place_taken(uint16_t flags)
@@ -164,7 +158,7 @@ static void start_with_a_place_taken(uint16_t flags)
     core_reschedule(s.core, DEAD_B);
 }
 
-START_TEST(a_place_with_a_verdict_to_tell_waits_once_whoever_has_it)
+TEST(a_place_with_a_verdict_to_tell_waits_once_whoever_has_it)
 {
     start_with_a_place_taken(HS_NODE_MASTER);
     core_mark_pfail(s.core, DEAD_B);
@@ -173,17 +167,15 @@ START_TEST(a_place_with_a_verdict_to_tell_waits_once_whoever_has_it)
     for (uint16_t ix = 1; ix <= PEERS; ix++)
         ck_assert_uint_eq(told(ix), 3);
 }
-END_TEST
 
 /* Its predecessor was judged by us, it itself by others as far as we have heard. */
-START_TEST(nobody_is_told_as_ours_what_was_heard_of_the_next_in_that_place)
+TEST(nobody_is_told_as_ours_what_was_heard_of_the_next_in_that_place)
 {
     start_with_a_place_taken(HS_NODE_MASTER | HS_NODE_FAIL);
     solo_tick(&s, 10);
     for (uint16_t ix = 1; ix <= PEERS; ix++)
         ck_assert_uint_eq(told(ix), 1);
 }
-END_TEST
 
 /* We are connected to node 1 only after_ms after DEAD_A, which has a slot if `owns`,
  * was judged: by us, or as `by` said. Is node 1 told? */
@@ -211,7 +203,7 @@ static bool is_told_when_connected(bool owns, uint16_t by, int64_t after_ms)
     return is_told;
 }
 
-START_TEST(a_node_that_was_not_connected_is_told_of_young_verdicts_when_it_is)
+TEST(a_node_that_was_not_connected_is_told_of_young_verdicts_when_it_is)
 {
     const int64_t timeout_ms = s.conf.node_timeout_ms;
 
@@ -222,10 +214,9 @@ START_TEST(a_node_that_was_not_connected_is_told_of_young_verdicts_when_it_is)
     ck_assert(!is_told_when_connected(false, NIL16, 0));
     solo_start(&s, solo_topo(1)); /* for teardown() */
 }
-END_TEST
 
 /* 18 masters were judged, the last of them its own. */
-START_TEST(of_many_verdicts_a_wave_is_told_and_its_own_master_first)
+TEST(of_many_verdicts_a_wave_is_told_and_its_own_master_first)
 {
     enum { DEAD_N = FAIL_BATCH_MAX + 2, MASTER = 1 + DEAD_N };
     struct hs_topo *boot = solo_topo(2 + DEAD_N);
@@ -246,10 +237,9 @@ START_TEST(of_many_verdicts_a_wave_is_told_and_its_own_master_first)
     ck_assert_uint_eq(v.frame[HS_OFF_MFLAGS], 0);
     ck_assert_mem_eq(v.frame + HS_HDR_LEN, solo_id(MASTER).hex, HS_ID_LEN);
 }
-END_TEST
 
 /* Whoever is at its address now may have missed the verdict, and be its replica. */
-START_TEST(every_section_tells_of_a_failed_master_that_has_no_address)
+TEST(every_section_tells_of_a_failed_master_that_has_no_address)
 {
     struct hs_topo *boot = solo_topo(NODES);
     struct hs_hdr h = solo_hdr(1);
@@ -276,7 +266,6 @@ START_TEST(every_section_tells_of_a_failed_master_that_has_no_address)
     }
     ck_assert_uint_eq(seen, 1);
 }
-END_TEST
 
 /* Node 1 has a verdict against it, and answers after_ms later. Is it still failed? */
 static bool is_failed_after(int64_t after_ms, bool has_slots)
@@ -303,7 +292,7 @@ static bool is_failed_after(int64_t after_ms, bool has_slots)
     return failed;
 }
 
-START_TEST(a_master_that_answers_again_is_given_to_its_replicas_for_two_timeouts)
+TEST(a_master_that_answers_again_is_given_to_its_replicas_for_two_timeouts)
 {
     const int64_t timeout_ms = s.conf.node_timeout_ms;
 
@@ -313,26 +302,5 @@ START_TEST(a_master_that_answers_again_is_given_to_its_replicas_for_two_timeouts
     ck_assert(!is_failed_after(10, false)); /* nobody wants what it has */
     solo_start(&s, solo_topo(1));           /* for teardown() */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/failure_broadcast");
-    TCase *tc = tcase_create("failure_broadcast");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_verdict_waits_for_the_next_slice_if_this_one_is_full);
-    tcase_add_test(tc, a_node_is_told_of_all_verdicts_at_once);
-    tcase_add_test(tc, who_is_not_told_in_one_slice_is_told_in_the_next);
-    tcase_add_test(tc, a_single_verdict_goes_on_in_the_next_slice_too);
-    tcase_add_test(tc, nobody_is_told_of_a_verdict_that_was_taken_back);
-    tcase_add_test(tc, a_verdict_that_is_reached_again_is_told_to_everybody_again);
-    tcase_add_test(tc, a_master_that_answers_again_is_given_to_its_replicas_for_two_timeouts);
-    tcase_add_test(tc, a_place_with_a_verdict_to_tell_waits_once_whoever_has_it);
-    tcase_add_test(tc, nobody_is_told_as_ours_what_was_heard_of_the_next_in_that_place);
-    tcase_add_test(tc, a_node_that_was_not_connected_is_told_of_young_verdicts_when_it_is);
-    tcase_add_test(tc, of_many_verdicts_a_wave_is_told_and_its_own_master_first);
-    tcase_add_test(tc, every_section_tells_of_a_failed_master_that_has_no_address);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -50,7 +50,7 @@ static uint32_t retold(uint16_t said, int64_t fail_ms, int64_t well_ms, int64_t 
     return n;
 }
 
-START_TEST(who_only_suspects_a_node_long_dead_is_told_the_verdict)
+TEST(who_only_suspects_a_node_long_dead_is_told_the_verdict)
 {
     const uint16_t suspected = HS_NODE_MASTER | HS_NODE_PFAIL,
                    failed = HS_NODE_MASTER | HS_NODE_FAIL;
@@ -67,9 +67,8 @@ START_TEST(who_only_suspects_a_node_long_dead_is_told_the_verdict)
     ck_assert_uint_eq(retold(suspected, t, t, t), 0);
     solo_start(&s, solo_topo(1)); /* for teardown() */
 }
-END_TEST
 
-START_TEST(who_holds_a_failed_node_for_well_keeps_us_from_telling_the_verdict)
+TEST(who_holds_a_failed_node_for_well_keeps_us_from_telling_the_verdict)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_gossip g = {
@@ -85,9 +84,8 @@ START_TEST(who_holds_a_failed_node_for_well_keeps_us_from_telling_the_verdict)
     solo_ping(&s, l, HS_MSG_PONG, &h, &g);
     ck_assert(!core_is_long_failed(s.core, DEAD));
 }
-END_TEST
 
-START_TEST(an_answer_ends_a_replicas_pfail_or_fail_and_changes_no_role)
+TEST(an_answer_ends_a_replicas_pfail_or_fail_and_changes_no_role, .loops = 2)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(1);
@@ -100,10 +98,9 @@ START_TEST(an_answer_ends_a_replicas_pfail_or_fail_and_changes_no_role)
     solo_ping(&s, solo_connect(&s, 1), HS_MSG_PONG, &h, NULL);
     ck_assert_uint_eq(s.core->hot[1].flags, HS_NODE_SLAVE);
 }
-END_TEST
 
 /* We are the only voter, or the only voter is somebody else. */
-START_TEST(only_a_lone_voter_judges_alone)
+TEST(only_a_lone_voter_judges_alone)
 {
     for (uint16_t owner = 0; owner < 2; owner++) {
         struct hs_topo *boot = solo_topo(3);
@@ -117,9 +114,8 @@ START_TEST(only_a_lone_voter_judges_alone)
             solo_fini(&s);
     }
 }
-END_TEST
 
-START_TEST(a_verdict_that_is_withdrawn_before_it_left_is_not_announced)
+TEST(a_verdict_that_is_withdrawn_before_it_left_is_not_announced)
 {
     solo_start(&s, solo_topo(3));
     solo_connect(&s, 1);
@@ -132,19 +128,5 @@ START_TEST(a_verdict_that_is_withdrawn_before_it_left_is_not_announced)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), 0);
     ck_assert_uint_eq(s.core->fails.queue_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/failure_marks");
-    TCase *tc = tcase_create("marks");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, who_only_suspects_a_node_long_dead_is_told_the_verdict);
-    tcase_add_test(tc, who_holds_a_failed_node_for_well_keeps_us_from_telling_the_verdict);
-    tcase_add_loop_test(tc, an_answer_ends_a_replicas_pfail_or_fail_and_changes_no_role, 0, 2);
-    tcase_add_test(tc, only_a_lone_voter_judges_alone);
-    tcase_add_test(tc, a_verdict_that_is_withdrawn_before_it_left_is_not_announced);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -90,7 +90,7 @@ static const struct {
     {1, 8, 0, ".123....."}, {NODES + 1, 2, 0, "........."},
 };
 
-START_TEST(the_next_three_voters_behind_a_suspect_are_told_at_once)
+TEST(the_next_three_voters_behind_a_suspect_are_told_at_once, .loops = ROWS(cases))
 {
     start(NODES, cases[_i].digest_nodes);
     if (cases[_i].ill != 0) {
@@ -99,7 +99,6 @@ START_TEST(the_next_three_voters_behind_a_suspect_are_told_at_once)
     }
     ck_assert_str_eq(told_of(cases[_i].suspect), cases[_i].told);
 }
-END_TEST
 
 /* Accused in that PING. */
 static uint32_t accused_in(const struct hs_view *v)
@@ -112,7 +111,7 @@ static uint32_t accused_in(const struct hs_view *v)
 }
 
 /* Every second node of the first 400 dies. */
-START_TEST(hundreds_that_die_together_have_few_judges_who_are_told_of_all_at_once)
+TEST(hundreds_that_die_together_have_few_judges_who_are_told_of_all_at_once)
 {
     enum { SUSPECTS = 200, PARTS_HIT = 8, JUDGES_EACH = 3 };
     uint32_t told = 0;
@@ -142,10 +141,9 @@ START_TEST(hundreds_that_die_together_have_few_judges_who_are_told_of_all_at_onc
     ck_assert_uint_eq(told, PARTS_HIT * JUDGES_EACH);
     ck_assert_uint_eq(s.core->counters[COUNT_judges_late], 0);
 }
-END_TEST
 
 /* Node 1 is the only known voter, and accuses node 2. Only gossip has named the masters 2 and 3. */
-START_TEST(a_partial_slot_map_gives_no_verdict_until_the_unknown_masters_cannot_outvote_it)
+TEST(a_partial_slot_map_gives_no_verdict_until_the_unknown_masters_cannot_outvote_it)
 {
     uint8_t slots[2][HS_SLOTS_BYTES] = {{1}, {2}};
     struct hs_hdr first = solo_hdr(1), second = solo_hdr(3);
@@ -167,19 +165,5 @@ START_TEST(a_partial_slot_map_gives_no_verdict_until_the_unknown_masters_cannot_
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &second, &report);
     ck_assert(has_flag(s.core, 2, HS_NODE_FAIL));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/failure_reports");
-    TCase *tc = tcase_create("failure_reports");
-
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, the_next_three_voters_behind_a_suspect_are_told_at_once, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    tcase_add_test(tc, hundreds_that_die_together_have_few_judges_who_are_told_of_all_at_once);
-    tcase_add_test(tc,
-                   a_partial_slot_map_gives_no_verdict_until_the_unknown_masters_cannot_outvote_it);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -57,7 +57,7 @@ static void teardown(void)
     world_fini(&w);
 }
 
-START_TEST(a_section_has_the_stock_size_and_every_node_the_same_chance)
+TEST(a_section_has_the_stock_size_and_every_node_the_same_chance, .timeout_s = 120)
 {
     static uint32_t seen[PEERS + 1];
     uint8_t section[64 * HS_GOSSIP_LEN];
@@ -87,9 +87,8 @@ START_TEST(a_section_has_the_stock_size_and_every_node_the_same_chance)
         ck_assert_uint_lt(seen[i], 2000 + 5 * 42);
     }
 }
-END_TEST
 
-START_TEST(a_section_names_its_nodes_in_the_order_of_their_ids)
+TEST(a_section_names_its_nodes_in_the_order_of_their_ids, .timeout_s = 120)
 {
     uint8_t section[64 * HS_GOSSIP_LEN];
 
@@ -106,9 +105,8 @@ START_TEST(a_section_names_its_nodes_in_the_order_of_their_ids)
         ck_assert_uint_le(back, 1); /* from the last one to the first */
     }
 }
-END_TEST
 
-START_TEST(suspected_nodes_are_in_every_section_and_the_unusable_in_none)
+TEST(suspected_nodes_are_in_every_section_and_the_unusable_in_none, .timeout_s = 120)
 {
     uint8_t section[64 * HS_GOSSIP_LEN];
     uint16_t suspects[3], none[3];
@@ -137,9 +135,8 @@ START_TEST(suspected_nodes_are_in_every_section_and_the_unusable_in_none)
         ck_assert_uint_eq(suspects_n, 3);
     }
 }
-END_TEST
 
-START_TEST(a_section_is_cut_to_the_room_there_is)
+TEST(a_section_is_cut_to_the_room_there_is, .timeout_s = 120)
 {
     uint8_t section[8 * HS_GOSSIP_LEN];
 
@@ -150,9 +147,8 @@ START_TEST(a_section_is_cut_to_the_room_there_is)
     ck_assert_uint_eq(core_cache_section(c, section, 1, NIL16, GOSSIP_FULL).copied_n, 1);
     ck_assert_uint_eq(core_cache_section(c, section, 0, NIL16, GOSSIP_FULL).copied_n, 0);
 }
-END_TEST
 
-START_TEST(adding_and_removing_thousands_keeps_the_index_whole)
+TEST(adding_and_removing_thousands_keeps_the_index_whole, .timeout_s = 120)
 {
     uint32_t present[200] = {0};
     uint32_t next = 1;
@@ -178,7 +174,6 @@ START_TEST(adding_and_removing_thousands_keeps_the_index_whole)
         ck_assert_int_eq(core_index_find(c, id.hex) != NIL16, present[k] != 0);
     }
 }
-END_TEST
 
 /* ---- reading ---- */
 
@@ -247,14 +242,13 @@ static uint16_t find(uint32_t n)
     return core_index_find(c, id.hex);
 }
 
-START_TEST(a_member_is_believed_about_nodes_only_it_knows)
+TEST(a_member_is_believed_about_nodes_only_it_knows)
 {
     join_peer();
     say((struct about){.n = 50, .flags = HS_NODE_MASTER, .ip = "10.0.0.5", .cport = 17001});
     ck_assert_uint_ne(find(50), NIL16);
     ck_assert(core_node_address_is(c, find(50), "10.0.0.5", 7001, 0, 17001));
 }
-END_TEST
 
 static const struct about unusable[] = {
     {.n = 50, .flags = HS_NODE_MASTER, .ip = "not-an-ip", .cport = 17001},
@@ -264,15 +258,14 @@ static const struct about unusable[] = {
     {.n = 50, .flags = HS_NODE_HANDSHAKE, .ip = "10.0.0.5", .cport = 17001},
 };
 
-START_TEST(nodes_that_could_not_be_reached_are_not_added)
+TEST(nodes_that_could_not_be_reached_are_not_added, .loops = ROWS(unusable))
 {
     join_peer();
     say(unusable[_i]);
     ck_assert_uint_eq(find(50), NIL16);
 }
-END_TEST
 
-START_TEST(only_flags_that_mean_something_here_are_taken)
+TEST(only_flags_that_mean_something_here_are_taken)
 {
     join_peer();
     say((struct about){.n = 50,
@@ -281,9 +274,8 @@ START_TEST(only_flags_that_mean_something_here_are_taken)
                        .cport = 17001});
     ck_assert_uint_eq(c->hot[find(50)].flags, HS_NODE_MASTER | HS_NODE_FAIL | HS_NODE_NOFAILOVER);
 }
-END_TEST
 
-START_TEST(a_fresher_answer_elsewhere_saves_a_ping_here)
+TEST(a_fresher_answer_elsewhere_saves_a_ping_here)
 {
     join_peer();
     uint16_t ix = add_peer(60);
@@ -291,11 +283,10 @@ START_TEST(a_fresher_answer_elsewhere_saves_a_ping_here)
     say((struct about){.n = 60, .flags = HS_NODE_MASTER, .ip = "10.0.0.1", .cport = 17000});
     ck_assert_int_gt(pong_at(c, ix), w.now - 1000);
 }
-END_TEST
 
 /* A stock server tells of its new role when it writes next, and gossip that spares
  * the PINGs would put that off for minutes. */
-START_TEST(who_is_a_replica_to_others_and_a_master_here_is_asked)
+TEST(who_is_a_replica_to_others_and_a_master_here_is_asked)
 {
     join_peer();
     uint16_t ix = add_peer(60);
@@ -307,9 +298,8 @@ START_TEST(who_is_a_replica_to_others_and_a_master_here_is_asked)
     say((struct about){.n = 60, .flags = HS_NODE_SLAVE, .ip = "10.0.0.1", .cport = 17000});
     ck_assert_int_gt(pong_at(c, ix), w.now - 1000);
 }
-END_TEST
 
-START_TEST(an_unreachable_node_is_looked_for_where_others_reach_it)
+TEST(an_unreachable_node_is_looked_for_where_others_reach_it)
 {
     join_peer();
     uint16_t ix = add_peer(60);
@@ -319,9 +309,8 @@ START_TEST(an_unreachable_node_is_looked_for_where_others_reach_it)
     say((struct about){.n = 60, .flags = HS_NODE_MASTER, .ip = "10.0.0.7", .cport = 17009});
     ck_assert(core_node_address_is(c, ix, "10.0.0.7", 7001, 0, 17009));
 }
-END_TEST
 
-START_TEST(an_epoch_that_would_wrap_is_not_taken)
+TEST(an_epoch_that_would_wrap_is_not_taken)
 {
     struct hs_node_id id;
     struct hs_view v;
@@ -341,9 +330,8 @@ START_TEST(an_epoch_that_would_wrap_is_not_taken)
     ck_assert_uint_eq(c->current_epoch, 0);
     ck_assert_uint_eq(c->counters[COUNT_epochs_refused], 1);
 }
-END_TEST
 
-START_TEST(a_full_table_refuses_and_counts)
+TEST(a_full_table_refuses_and_counts)
 {
     join_peer();
     for (uint32_t i = 1000; c->nodes_n < c->opts.nodes_max; i++)
@@ -352,7 +340,6 @@ START_TEST(a_full_table_refuses_and_counts)
     ck_assert_uint_eq(find(50), NIL16);
     ck_assert_uint_eq(c->counters[COUNT_table_full], 1);
 }
-END_TEST
 
 /* ---- extensions: to whom ---- */
 
@@ -365,7 +352,7 @@ static const struct {
               {EXT_FULL, false, 4}, /* hostname, node name, forgotten, shard */
               {EXT_FULL, true, 6}}; /* and both client addresses */
 
-START_TEST(a_peer_gets_only_the_extensions_it_has_shown_to_know)
+TEST(a_peer_gets_only_the_extensions_it_has_shown_to_know, .loops = ROWS(levels))
 {
     struct hs_core_conf conf = c->conf;
     struct hs_node_id id;
@@ -384,9 +371,8 @@ START_TEST(a_peer_gets_only_the_extensions_it_has_shown_to_know)
     ck_assert_uint_eq(len % 8, 0);
     ck_assert_uint_le(len, EXT_BYTES_MAX);
 }
-END_TEST
 
-START_TEST(a_full_blacklist_gives_up_the_entry_that_ends_first)
+TEST(a_full_blacklist_gives_up_the_entry_that_ends_first)
 {
     struct hs_node_id id;
     uint8_t out[EXT_BYTES_MAX];
@@ -403,34 +389,5 @@ START_TEST(a_full_blacklist_gives_up_the_entry_that_ends_first)
     ck_assert_uint_eq(c->counters[COUNT_blacklist_full], 1);
     ck_assert_uint_le(core_ext_put(c, EXT_FULL, true, out, &count), EXT_BYTES_MAX);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/gossip");
-    TCase *tc = tcase_create("sections"), *reading = tcase_create("reading");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_section_has_the_stock_size_and_every_node_the_same_chance);
-    tcase_add_test(tc, a_section_names_its_nodes_in_the_order_of_their_ids);
-    tcase_add_test(tc, suspected_nodes_are_in_every_section_and_the_unusable_in_none);
-    tcase_add_test(tc, a_section_is_cut_to_the_room_there_is);
-    tcase_add_test(tc, adding_and_removing_thousands_keeps_the_index_whole);
-    tcase_add_checked_fixture(reading, setup, teardown);
-    tcase_add_test(reading, a_member_is_believed_about_nodes_only_it_knows);
-    tcase_add_loop_test(reading, nodes_that_could_not_be_reached_are_not_added, 0,
-                        (int)(sizeof(unusable) / sizeof(unusable[0])));
-    tcase_add_test(reading, only_flags_that_mean_something_here_are_taken);
-    tcase_add_test(reading, a_fresher_answer_elsewhere_saves_a_ping_here);
-    tcase_add_test(reading, who_is_a_replica_to_others_and_a_master_here_is_asked);
-    tcase_add_test(reading, an_unreachable_node_is_looked_for_where_others_reach_it);
-    tcase_add_test(reading, an_epoch_that_would_wrap_is_not_taken);
-    tcase_add_test(reading, a_full_table_refuses_and_counts);
-    tcase_add_loop_test(reading, a_peer_gets_only_the_extensions_it_has_shown_to_know, 0,
-                        (int)(sizeof(levels) / sizeof(levels[0])));
-    tcase_add_test(reading, a_full_blacklist_gives_up_the_entry_that_ends_first);
-    suite_add_tcase(s, tc);
-    suite_add_tcase(s, reading);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

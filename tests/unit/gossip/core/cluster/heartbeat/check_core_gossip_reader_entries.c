@@ -20,7 +20,7 @@ static uint64_t counter(enum counter which)
     return s.core->counters[which];
 }
 
-START_TEST(gossip_about_ourselves_or_the_sender_is_no_news)
+TEST(gossip_about_ourselves_or_the_sender_is_no_news)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -32,9 +32,8 @@ START_TEST(gossip_about_ourselves_or_the_sender_is_no_news)
     }
     ck_assert_uint_eq(counter(COUNT_reports_added), 0);
 }
-END_TEST
 
-START_TEST(a_section_with_an_invalid_id_is_skipped)
+TEST(a_section_with_an_invalid_id_is_skipped)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -45,9 +44,8 @@ START_TEST(a_section_with_an_invalid_id_is_skipped)
     ck_assert_uint_eq(counter(COUNT_gossip_skipped), 1);
     ck_assert_uint_eq(s.core->nodes_n, 4);
 }
-END_TEST
 
-START_TEST(what_stands_before_an_invalid_id_is_skipped_with_it)
+TEST(what_stands_before_an_invalid_id_is_skipped_with_it)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -68,9 +66,8 @@ START_TEST(what_stands_before_an_invalid_id_is_skipped_with_it)
     ck_assert_uint_eq(counter(COUNT_reports_added), 1);
     ck_assert_uint_eq(s.core->nodes_n, 6);
 }
-END_TEST
 
-START_TEST(a_stranger_named_twice_in_a_section_is_added_once)
+TEST(a_stranger_named_twice_in_a_section_is_added_once)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -81,9 +78,8 @@ START_TEST(a_stranger_named_twice_in_a_section_is_added_once)
     solo_section(&s, l, &h, g, 2);
     ck_assert_uint_eq(s.core->nodes_n, 5);
 }
-END_TEST
 
-START_TEST(an_answer_from_the_future_is_not_believed)
+TEST(an_answer_from_the_future_is_not_believed)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -99,9 +95,8 @@ START_TEST(an_answer_from_the_future_is_not_believed)
     solo_ping(&s, l, HS_MSG_PING, &h, &g);
     ck_assert_int_eq(pong_at(s.core, 2), s.now.mono.ms - s.now.wall.ms % 1000);
 }
-END_TEST
 
-START_TEST(a_section_longer_than_the_table_is_cut_and_counted)
+TEST(a_section_longer_than_the_table_is_cut_and_counted)
 {
     static uint8_t frame[16384];
     struct hs_hdr h = solo_hdr(1);
@@ -124,7 +119,6 @@ START_TEST(a_section_longer_than_the_table_is_cut_and_counted)
         if (strcmp(hs_core_counter_name(i), "gossip_cut") == 0)
             ck_assert_uint_eq(values[i], 8);
 }
-END_TEST
 
 static struct hs_gossip entry(uint32_t i, uint16_t flags)
 {
@@ -141,7 +135,7 @@ static void suspect(uint16_t ix)
     core_node_flags(s.core, ix, HS_NODE_PFAIL, 0);
 }
 
-START_TEST(gossip_without_an_address_moves_nobody)
+TEST(gossip_without_an_address_moves_nobody)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(1);
@@ -161,9 +155,8 @@ START_TEST(gossip_without_an_address_moves_nobody)
     solo_ping(&s, l, HS_MSG_PING, &h, &g);
     ck_assert(core_node_address_is(s.core, 2, "127.0.0.1", 7000, 0, 18000));
 }
-END_TEST
 
-START_TEST(reports_after_the_verdict_change_nothing)
+TEST(reports_after_the_verdict_change_nothing)
 {
     struct hs_topo *boot = solo_topo(4);
     struct hs_hdr h = solo_hdr(1);
@@ -179,9 +172,8 @@ START_TEST(reports_after_the_verdict_change_nothing)
     ck_assert(!has_flag(s.core, 3, HS_NODE_PFAIL));
     ck_assert_uint_eq(s.core->fails.queue_n, 0);
 }
-END_TEST
 
-START_TEST(a_node_called_master_and_replica_at_once_is_taken_for_a_master)
+TEST(a_node_called_master_and_replica_at_once_is_taken_for_a_master)
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_gossip g = {.id = solo_id(2), .ip = "127.0.0.1", .port = 7000, .cport = 17002};
@@ -193,23 +185,5 @@ START_TEST(a_node_called_master_and_replica_at_once_is_taken_for_a_master)
     ck_assert_uint_ne(ix, NIL16);
     ck_assert_uint_eq(s.core->hot[ix].flags, HS_NODE_MASTER);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/gossip_entries");
-    TCase *tc = tcase_create("gossip_entries");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, gossip_about_ourselves_or_the_sender_is_no_news);
-    tcase_add_test(tc, a_section_with_an_invalid_id_is_skipped);
-    tcase_add_test(tc, what_stands_before_an_invalid_id_is_skipped_with_it);
-    tcase_add_test(tc, a_stranger_named_twice_in_a_section_is_added_once);
-    tcase_add_test(tc, an_answer_from_the_future_is_not_believed);
-    tcase_add_test(tc, a_section_longer_than_the_table_is_cut_and_counted);
-    tcase_add_test(tc, gossip_without_an_address_moves_nobody);
-    tcase_add_test(tc, reports_after_the_verdict_change_nothing);
-    tcase_add_test(tc, a_node_called_master_and_replica_at_once_is_taken_for_a_master);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

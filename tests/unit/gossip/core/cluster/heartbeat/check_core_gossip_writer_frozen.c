@@ -86,7 +86,7 @@ static void teardown(void)
     world_fini(&w);
 }
 
-START_TEST(a_lent_section_has_the_stock_size_and_every_node_the_same_chance)
+TEST(a_lent_section_has_the_stock_size_and_every_node_the_same_chance)
 {
     enum { ROUNDS = 40000, EXPECTED = ROUNDS * PICKS / PEERS, DEVIATION = 60 };
     static uint32_t seen[PEERS + 1];
@@ -115,10 +115,9 @@ START_TEST(a_lent_section_has_the_stock_size_and_every_node_the_same_chance)
         ck_assert_uint_lt(seen[i], EXPECTED + 6 * DEVIATION);
     }
 }
-END_TEST
 
 /* Those that a peer may miss stand before the picks, which are chosen by chance. */
-START_TEST(a_section_names_nobody_twice)
+TEST(a_section_names_nobody_twice)
 {
     enum { ROUNDS = 5000, DEAD = 5 };
 
@@ -146,9 +145,8 @@ START_TEST(a_section_names_nobody_twice)
         ck_assert(in_this[last]); /* who came last is told to all */
     }
 }
-END_TEST
 
-START_TEST(what_is_lent_is_in_the_order_of_ids)
+TEST(what_is_lent_is_in_the_order_of_ids)
 {
     make_due();
     ck_assert(renew());
@@ -161,9 +159,8 @@ START_TEST(what_is_lent_is_in_the_order_of_ids)
         ck_assert_uint_le(back, 1); /* from the last one to the first */
     }
 }
-END_TEST
 
-START_TEST(nothing_is_lent_that_the_cache_does_not_say_any_more)
+TEST(nothing_is_lent_that_the_cache_does_not_say_any_more)
 {
     for (int change = 0; change < 6; change++) {
         make_due();
@@ -197,9 +194,8 @@ START_TEST(nothing_is_lent_that_the_cache_does_not_say_any_more)
         c->notes_n = 0;
     }
 }
-END_TEST
 
-START_TEST(times_may_be_behind_but_not_for_long)
+TEST(times_may_be_behind_but_not_for_long)
 {
     make_due();
     ck_assert(renew());
@@ -210,9 +206,8 @@ START_TEST(times_may_be_behind_but_not_for_long)
     c->now.mono.ms += 1;
     ck_assert_uint_eq(section_for(NIL16).frozen_n, 0);
 }
-END_TEST
 
-START_TEST(a_copy_is_made_when_as_much_was_copied_without_one)
+TEST(a_copy_is_made_when_as_much_was_copied_without_one)
 {
     for (uint32_t i = 0; i < PEERS / PICKS; i++) {
         ck_assert(!hs_core_cache_due(c));
@@ -222,9 +217,8 @@ START_TEST(a_copy_is_made_when_as_much_was_copied_without_one)
     c->now.mono.ms += 1000;
     ck_assert(!hs_core_cache_due(c)); /* nobody has wanted one since */
 }
-END_TEST
 
-START_TEST(a_copy_that_is_wanted_is_renewed_before_it_is_too_old)
+TEST(a_copy_that_is_wanted_is_renewed_before_it_is_too_old)
 {
     make_due();
     ck_assert(renew());
@@ -235,10 +229,9 @@ START_TEST(a_copy_that_is_wanted_is_renewed_before_it_is_too_old)
     ck_assert_uint_eq(section_for(NIL16).frozen_n, PICKS);
     ck_assert(renew());
 }
-END_TEST
 
 /* All are due at once, and the last frozen copy is too old. */
-START_TEST(a_step_copies_no_more_gossip_than_there_is)
+TEST(a_step_copies_no_more_gossip_than_there_is)
 {
     enum { AT_ONCE = PEERS / PICKS + 1 };
     struct hs_event tick = {.type = HS_EV_TICK};
@@ -262,10 +255,9 @@ START_TEST(a_step_copies_no_more_gossip_than_there_is)
     }
     c->out = &w.acts;
 }
-END_TEST
 
 /* Its network was away for a node timeout: there is nothing to copy, and everybody to call. */
-START_TEST(who_lost_everybody_connects_to_all_again)
+TEST(who_lost_everybody_connects_to_all_again)
 {
     struct hs_event tick = {.type = HS_EV_TICK};
     struct hs_now now = {{c->now.mono.ms + 200}, {c->now.wall.ms + 200}};
@@ -293,9 +285,8 @@ START_TEST(who_lost_everybody_connects_to_all_again)
     }
     c->out = &w.acts;
 }
-END_TEST
 
-START_TEST(suspects_are_lent_behind_the_picks)
+TEST(suspects_are_lent_behind_the_picks)
 {
     core_slot_set(c, 0, SELF); /* a voter: its suspicions are told */
     for (uint16_t ix = 1; ix <= 5; ix++)
@@ -308,10 +299,9 @@ START_TEST(suspects_are_lent_behind_the_picks)
     for (uint32_t i = 0; i < 5; i++)
         ck_assert_uint_le(core_index_find(c, entry_of(&s, PICKS + i)), 5);
 }
-END_TEST
 
 /* Put together as its action says, it is a message like any other. */
-START_TEST(an_answer_around_a_window_is_a_whole_message)
+TEST(an_answer_around_a_window_is_a_whole_message)
 {
     struct hs_link_up up = {.peer_ip = "10.0.0.1", .local_ip = "10.0.0.9"};
     struct hs_event ev = {.type = HS_EV_LINK_UP, .link_up.link = {1, 1}, .link_up.up = &up};
@@ -357,25 +347,5 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
     ck_assert_uint_gt(lent, 50);
     c->out = &w.acts;
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/section_frozen");
-    TCase *tc = tcase_create("lent");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_lent_section_has_the_stock_size_and_every_node_the_same_chance);
-    tcase_add_test(tc, a_section_names_nobody_twice);
-    tcase_add_test(tc, what_is_lent_is_in_the_order_of_ids);
-    tcase_add_test(tc, nothing_is_lent_that_the_cache_does_not_say_any_more);
-    tcase_add_test(tc, times_may_be_behind_but_not_for_long);
-    tcase_add_test(tc, a_copy_is_made_when_as_much_was_copied_without_one);
-    tcase_add_test(tc, a_copy_that_is_wanted_is_renewed_before_it_is_too_old);
-    tcase_add_test(tc, a_step_copies_no_more_gossip_than_there_is);
-    tcase_add_test(tc, who_lost_everybody_connects_to_all_again);
-    tcase_add_test(tc, suspects_are_lent_behind_the_picks);
-    tcase_add_test(tc, an_answer_around_a_window_is_a_whole_message);
-    suite_add_tcase(s, tc);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

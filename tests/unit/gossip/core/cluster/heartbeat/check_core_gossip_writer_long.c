@@ -27,7 +27,7 @@ static struct section section_for(uint16_t receiver)
     return core_cache_section(s.core, copied, PICKS, receiver, GOSSIP_FULL);
 }
 
-START_TEST(a_window_serves_so_many_messages)
+TEST(a_window_serves_so_many_messages)
 {
     uint32_t first = section_for(NIL16).ranges[0].pos;
 
@@ -35,9 +35,8 @@ START_TEST(a_window_serves_so_many_messages)
         ck_assert_uint_eq(section_for(NIL16).ranges[0].pos, first);
     ck_assert_uint_ne(section_for(NIL16).ranges[0].pos, first);
 }
-END_TEST
 
-START_TEST(a_window_serves_for_so_long)
+TEST(a_window_serves_for_so_long)
 {
     uint32_t first = section_for(NIL16).ranges[0].pos;
 
@@ -46,12 +45,11 @@ START_TEST(a_window_serves_for_so_long)
     s.core->now.mono.ms += 1;
     ck_assert_uint_ne(section_for(NIL16).ranges[0].pos, first);
 }
-END_TEST
 
 /* At either end of the gossip cache, where windows wrap, and in its middle. */
 static const uint16_t receivers[] = {1, NODES / 2, NODES - 1};
 
-START_TEST(a_receiver_hears_of_all_others_alike_and_nothing_is_copied)
+TEST(a_receiver_hears_of_all_others_alike_and_nothing_is_copied, .loops = 3)
 {
     enum { ROUNDS = 10000, EXPECTED = ROUNDS * PICKS / (NODES - 2), DEVIATION = 30 };
     uint32_t named_n[NODES] = {0}, named_in[NODES] = {0}, wrong_n = 0;
@@ -75,13 +73,12 @@ START_TEST(a_receiver_hears_of_all_others_alike_and_nothing_is_copied)
         if (ix != receivers[_i])
             ck_assert_int_lt(abs((int)named_n[ix] - EXPECTED), 6 * DEVIATION);
 }
-END_TEST
 
 static const struct {
     uint32_t percent, entries_n;
 } shares[] = {{0, PICKS}, {1, 12}, {50, NODES / 2}, {100, NODES - 2}};
 
-START_TEST(the_configured_share_sets_the_length_of_a_section)
+TEST(the_configured_share_sets_the_length_of_a_section, .loops = 4)
 {
     s.core->conf.gossip_percent = shares[_i].percent;
     hs_core_cache_freeze(s.core, frozen);
@@ -91,18 +88,5 @@ START_TEST(the_configured_share_sets_the_length_of_a_section)
     ck_assert_uint_ge(hs_core_bytes_need(s.core), 5 * shares[_i].entries_n * HS_GOSSIP_LEN);
     ck_assert_uint_le(hs_core_bytes_need(s.core), hs_core_bytes_max(&s.opts));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/section_long");
-    TCase *tc = tcase_create("long");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_window_serves_so_many_messages);
-    tcase_add_test(tc, a_window_serves_for_so_long);
-    tcase_add_loop_test(tc, a_receiver_hears_of_all_others_alike_and_nothing_is_copied, 0, 3);
-    tcase_add_loop_test(tc, the_configured_share_sets_the_length_of_a_section, 0, 4);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

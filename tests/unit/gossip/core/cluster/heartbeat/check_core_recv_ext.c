@@ -35,7 +35,7 @@ static void extended(uint32_t from, const char *host, const char *node, const ch
     solo_frame(&s, l, len);
 }
 
-START_TEST(names_come_and_go_with_the_extensions)
+TEST(names_come_and_go_with_the_extensions)
 {
     struct names *n = &s.core->names[1];
     struct hs_hdr h = solo_hdr(1);
@@ -59,7 +59,6 @@ START_TEST(names_come_and_go_with_the_extensions)
     ck_assert_str_eq(n->hostname, "");
     ck_assert_int_eq(s.core->shards[1].hex[0], 'h');
 }
-END_TEST
 
 static void forgotten(uint32_t id, uint64_t ttl_s)
 {
@@ -73,15 +72,14 @@ static void forgotten(uint32_t id, uint64_t ttl_s)
     solo_frame(&s, l, len);
 }
 
-START_TEST(a_node_forgotten_elsewhere_is_forgotten_here_for_an_hour_at_most)
+TEST(a_node_forgotten_elsewhere_is_forgotten_here_for_an_hour_at_most)
 {
     forgotten(3, UINT64_MAX);
     ck_assert_uint_eq(core_index_find(s.core, solo_id(3).hex), NIL16);
     ck_assert_int_eq(s.core->blacklist.v[0].until, s.now.mono.ms + 3600 * 1000);
 }
-END_TEST
 
-START_TEST(neither_we_nor_our_master_nor_the_sender_can_be_forgotten)
+TEST(neither_we_nor_our_master_nor_the_sender_can_be_forgotten)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_REPLICATE, .id = solo_id(2)});
@@ -91,27 +89,13 @@ START_TEST(neither_we_nor_our_master_nor_the_sender_can_be_forgotten)
     ck_assert_uint_eq(s.core->nodes_n, 4);
     ck_assert_uint_eq(s.core->blacklist.n, 0);
 }
-END_TEST
 
-START_TEST(a_master_takes_its_replica_along_to_another_shard)
+TEST(a_master_takes_its_replica_along_to_another_shard)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_REPLICATE, .id = solo_id(1)});
     extended(1, "one.example", "first", "10.0.0.1");
     ck_assert_int_eq(s.core->shards[SELF].hex[0], 'h');
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_ext");
-    TCase *tc = tcase_create("recv_ext");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, names_come_and_go_with_the_extensions);
-    tcase_add_test(tc, a_node_forgotten_elsewhere_is_forgotten_here_for_an_hour_at_most);
-    tcase_add_test(tc, neither_we_nor_our_master_nor_the_sender_can_be_forgotten);
-    tcase_add_test(tc, a_master_takes_its_replica_along_to_another_shard);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

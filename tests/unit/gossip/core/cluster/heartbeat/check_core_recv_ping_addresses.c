@@ -15,7 +15,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(an_announced_address_that_is_none_gives_way_to_where_it_came_from)
+TEST(an_announced_address_that_is_none_gives_way_to_where_it_came_from)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -25,9 +25,8 @@ START_TEST(an_announced_address_that_is_none_gives_way_to_where_it_came_from)
     solo_ticks(&s, 6); /* nobody answers where it was: it has moved */
     ck_assert(core_node_address_is(s.core, 1, "127.0.0.9", 7000, 0, 17001));
 }
-END_TEST
 
-START_TEST(without_a_bus_port_an_address_is_no_news)
+TEST(without_a_bus_port_an_address_is_no_news)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -36,9 +35,8 @@ START_TEST(without_a_bus_port_an_address_is_no_news)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert(core_node_address_is(s.core, 1, "127.0.0.1", 7000, 0, 17001));
 }
-END_TEST
 
-START_TEST(a_second_port_is_part_of_the_address)
+TEST(a_second_port_is_part_of_the_address)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -48,9 +46,8 @@ START_TEST(a_second_port_is_part_of_the_address)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert(core_node_address_is(s.core, 1, "127.0.0.1", 7000, 7443, 17001));
 }
-END_TEST
 
-START_TEST(ipv6_addresses_are_the_same_in_either_case)
+TEST(ipv6_addresses_are_the_same_in_either_case)
 {
     struct hs_topo *boot = solo_topo(2);
 
@@ -61,9 +58,8 @@ START_TEST(ipv6_addresses_are_the_same_in_either_case)
     ck_assert(!core_node_address_is(s.core, 1, "fe80::abcd:2", 7000, 0, 17001));
     ck_assert(!core_node_address_is(s.core, 1, "ge80::abcd:1", 7000, 0, 17001));
 }
-END_TEST
 
-START_TEST(the_longest_address_there_can_be_is_kept_whole)
+TEST(the_longest_address_there_can_be_is_kept_whole)
 {
     struct hs_topo *boot = solo_topo(2);
     char longest[HS_IP_LEN];
@@ -74,9 +70,8 @@ START_TEST(the_longest_address_there_can_be_is_kept_whole)
     solo_start(&s, boot);
     ck_assert(core_node_address_is(s.core, 1, longest, 7000, 0, 17001));
 }
-END_TEST
 
-START_TEST(our_own_address_is_not_learned_from_where_nothing_is_known)
+TEST(our_own_address_is_not_learned_from_where_nothing_is_known)
 {
     struct hs_topo *boot = solo_topo(2);
     struct hs_hdr h = solo_hdr(1);
@@ -91,9 +86,8 @@ START_TEST(our_own_address_is_not_learned_from_where_nothing_is_known)
     solo_ping(&s, l, HS_MSG_MEET, &h, NULL); /* its near end has no address */
     ck_assert(core_node_address_is(s.core, SELF, "", 7000, 0, 17000));
 }
-END_TEST
 
-START_TEST(whoever_takes_the_address_of_a_quiet_node_starts_its_clock)
+TEST(whoever_takes_the_address_of_a_quiet_node_starts_its_clock)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -106,9 +100,8 @@ START_TEST(whoever_takes_the_address_of_a_quiet_node_starts_its_clock)
     ck_assert_int_eq(s.core->hot[1].ping_sent, s.now.mono.ms);
     ck_assert(has_flag(s.core, 1, HS_NODE_NOADDR));
 }
-END_TEST
 
-START_TEST(an_own_address_learned_under_tls_leaves_the_ports_as_they_are)
+TEST(an_own_address_learned_under_tls_leaves_the_ports_as_they_are)
 {
     struct hs_topo *boot = solo_topo(1);
     uint8_t *mine;
@@ -124,9 +117,8 @@ START_TEST(an_own_address_learned_under_tls_leaves_the_ports_as_they_are)
     ck_assert_uint_eq(hs_get16(mine + HS_G_PORT), 7443);
     ck_assert_uint_eq(hs_get16(mine + HS_G_PPORT), 7000);
 }
-END_TEST
 
-START_TEST(an_address_where_somebody_else_answers_is_forgotten)
+TEST(an_address_where_somebody_else_answers_is_forgotten)
 {
     struct hs_hdr h = solo_hdr(9);
 
@@ -134,23 +126,5 @@ START_TEST(an_address_where_somebody_else_answers_is_forgotten)
     solo_ping(&s, solo_connect(&s, 1), HS_MSG_PONG, &h, NULL);
     ck_assert(core_node_address_is(s.core, 1, "", 0, 0, 0));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_ping_addresses");
-    TCase *tc = tcase_create("recv_ping_addresses");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, an_announced_address_that_is_none_gives_way_to_where_it_came_from);
-    tcase_add_test(tc, without_a_bus_port_an_address_is_no_news);
-    tcase_add_test(tc, a_second_port_is_part_of_the_address);
-    tcase_add_test(tc, ipv6_addresses_are_the_same_in_either_case);
-    tcase_add_test(tc, the_longest_address_there_can_be_is_kept_whole);
-    tcase_add_test(tc, our_own_address_is_not_learned_from_where_nothing_is_known);
-    tcase_add_test(tc, whoever_takes_the_address_of_a_quiet_node_starts_its_clock);
-    tcase_add_test(tc, an_own_address_learned_under_tls_leaves_the_ports_as_they_are);
-    tcase_add_test(tc, an_address_where_somebody_else_answers_is_forgotten);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

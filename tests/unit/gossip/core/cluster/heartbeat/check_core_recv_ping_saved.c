@@ -41,7 +41,7 @@ static void ping_following(const struct hs_node_id *master)
     solo_ping(&s, from, HS_MSG_PING, &h, NULL);
 }
 
-START_TEST(a_replica_that_changes_its_master_is_saved)
+TEST(a_replica_that_changes_its_master_is_saved)
 {
     struct hs_node_id master = solo_id(MASTER), other = solo_id(OTHER);
 
@@ -53,9 +53,8 @@ START_TEST(a_replica_that_changes_its_master_is_saved)
     ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, OTHER);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
-START_TEST(a_replica_of_nobody_we_know_becomes_a_plain_master)
+TEST(a_replica_of_nobody_we_know_becomes_a_plain_master)
 {
     struct hs_node_id stranger = solo_id(20);
 
@@ -67,19 +66,17 @@ START_TEST(a_replica_of_nobody_we_know_becomes_a_plain_master)
     ck_assert_uint_eq(s.core->hot[REPLICA].flags, HS_NODE_MASTER);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
-START_TEST(a_replica_keeps_its_master_while_it_names_one_we_do_not_know)
+TEST(a_replica_keeps_its_master_while_it_names_one_we_do_not_know)
 {
     struct hs_node_id stranger = solo_id(20);
 
     ping_following(&stranger);
     ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, MASTER);
 }
-END_TEST
 
 /* It tells its master's. */
-START_TEST(the_epoch_in_a_replicas_header_is_not_its_own)
+TEST(the_epoch_in_a_replicas_header_is_not_its_own)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
     struct hs_node_id master = solo_id(MASTER);
@@ -91,9 +88,8 @@ START_TEST(the_epoch_in_a_replicas_header_is_not_its_own)
     ck_assert_uint_eq(cold_of(s.core, REPLICA)->config_epoch, 0);
     ck_assert_uint_eq(s.core->current_epoch, 9);
 }
-END_TEST
 
-START_TEST(who_no_longer_reads_light_headers_is_sent_none)
+TEST(who_no_longer_reads_light_headers_is_sent_none)
 {
     struct hs_hdr h = solo_hdr(MASTER);
     struct hs_link l = solo_accept(&s);
@@ -105,9 +101,8 @@ START_TEST(who_no_longer_reads_light_headers_is_sent_none)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert(!has_flag(s.core, MASTER, HS_NODE_LIGHT));
 }
-END_TEST
 
-START_TEST(an_address_its_header_tells_is_saved)
+TEST(an_address_its_header_tells_is_saved)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
     struct hs_node_id master = solo_id(MASTER);
@@ -121,9 +116,8 @@ START_TEST(an_address_its_header_tells_is_saved)
     ck_assert_uint_eq(hs_get16(cache_of(s.core, REPLICA) + HS_G_PORT), 7100);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
-START_TEST(an_address_of_a_node_we_cannot_reach_changes_nothing_but_that)
+TEST(an_address_of_a_node_we_cannot_reach_changes_nothing_but_that)
 {
     struct hs_hdr h = solo_hdr(MASTER);
     struct hs_link to = solo_connect(&s, REPLICA), by = solo_accept(&s);
@@ -146,7 +140,6 @@ START_TEST(an_address_of_a_node_we_cannot_reach_changes_nothing_but_that)
         if (s.acts.v[i].type == HS_ACT_CLOSE)
             ck_assert_uint_eq(s.acts.v[i].close.ix, to.ix);
 }
-END_TEST
 
 /* A PING of MASTER that tells its host name. */
 static void ping_named(const char *hostname)
@@ -176,14 +169,13 @@ static void shows_hostname(const char *expected)
     hs_topo_destroy(t);
 }
 
-START_TEST(a_host_name_of_one_letter_is_shown)
+TEST(a_host_name_of_one_letter_is_shown)
 {
     ping_named("x");
     shows_hostname("x");
 }
-END_TEST
 
-START_TEST(a_host_name_that_is_new_is_saved)
+TEST(a_host_name_that_is_new_is_saved)
 {
     ping_named("x.example");
     solo_saved(&s);
@@ -192,10 +184,9 @@ START_TEST(a_host_name_that_is_new_is_saved)
     ping_named("y.example");
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
-END_TEST
 
 /* Since when decides how long it stays so after it answers. */
-START_TEST(a_node_told_as_failed_has_failed_now)
+TEST(a_node_told_as_failed_has_failed_now)
 {
     struct hs_gossip g = {.id = solo_id(9),
                           .ip = "10.0.0.5",
@@ -213,9 +204,8 @@ START_TEST(a_node_told_as_failed_has_failed_now)
     ck_assert(has_flag(s.core, ix, HS_NODE_FAIL));
     ck_assert_int_eq(past_of(s.core, ix)->fail_at, s.now.mono.ms);
 }
-END_TEST
 
-START_TEST(a_place_that_is_used_again_has_no_name_of_the_last_one)
+TEST(a_place_that_is_used_again_has_no_name_of_the_last_one)
 {
     struct hs_gossip g = {
         .id = solo_id(9), .ip = "10.0.0.5", .port = 7000, .cport = 17000, .flags = HS_NODE_MASTER};
@@ -230,25 +220,22 @@ START_TEST(a_place_that_is_used_again_has_no_name_of_the_last_one)
     ck_assert_uint_eq(ix, MASTER); /* its place */
     ck_assert_str_eq(s.core->names[ix].hostname, "");
 }
-END_TEST
 
-START_TEST(who_follows_takes_the_shard_of_its_master)
+TEST(who_follows_takes_the_shard_of_its_master)
 {
     struct hs_cmd follow = {.type = HS_CMD_REPLICATE, .id = solo_id(MASTER)};
 
     ck_assert_int_eq(solo_command(&s, follow), HS_CMD_OK);
     ck_assert_mem_eq(s.core->shards[SELF].hex, s.core->shards[MASTER].hex, HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(who_follows_one_that_never_told_its_shard_keeps_its_own)
+TEST(who_follows_one_that_never_told_its_shard_keeps_its_own)
 {
     struct hs_cmd follow = {.type = HS_CMD_REPLICATE, .id = solo_id(OTHER)};
 
     ck_assert_int_eq(solo_command(&s, follow), HS_CMD_OK);
     ck_assert_mem_eq(s.core->shards[SELF].hex, solo_id(SELF).hex, HS_ID_LEN);
 }
-END_TEST
 
 /* MASTER had slot 5 and tells, under that epoch, that it follows one of its shard. */
 static void demote_master(uint16_t to, uint64_t epoch)
@@ -267,23 +254,21 @@ static void demote_master(uint16_t to, uint64_t epoch)
     ck_assert_uint_eq(s.core->slots.owner[5], to);
 }
 
-START_TEST(a_master_takes_over_from_who_follows_it_and_keeps_its_later_epoch)
+TEST(a_master_takes_over_from_who_follows_it_and_keeps_its_later_epoch)
 {
     ping_following(NULL);
     core_node_epoch(s.core, REPLICA, 8);
     demote_master(REPLICA, 6);
     ck_assert_uint_eq(cold_of(s.core, REPLICA)->config_epoch, 8);
 }
-END_TEST
 
-START_TEST(we_have_the_slots_of_who_follows_us_and_no_epoch_that_we_did_not_take)
+TEST(we_have_the_slots_of_who_follows_us_and_no_epoch_that_we_did_not_take)
 {
     demote_master(SELF, 6);
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 0);
 }
-END_TEST
 
-START_TEST(who_follows_imports_no_more)
+TEST(who_follows_imports_no_more)
 {
     struct hs_cmd follow = {.type = HS_CMD_REPLICATE, .id = solo_id(MASTER)};
 
@@ -293,9 +278,8 @@ START_TEST(who_follows_imports_no_more)
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
     ck_assert_uint_eq(s.core->slots.importing[5], 0);
 }
-END_TEST
 
-START_TEST(a_fresh_node_takes_the_first_epoch_and_keeps_it)
+TEST(a_fresh_node_takes_the_first_epoch_and_keeps_it)
 {
     struct hs_cmd bump = {.type = HS_CMD_BUMPEPOCH};
 
@@ -304,31 +288,5 @@ START_TEST(a_fresh_node_takes_the_first_epoch_and_keeps_it)
     ck_assert_int_eq(solo_command(&s, bump), HS_CMD_ERR_STILL);
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/recv_ping_saved");
-    TCase *tc = tcase_create("recv_ping_saved");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_replica_that_changes_its_master_is_saved);
-    tcase_add_test(tc, a_replica_of_nobody_we_know_becomes_a_plain_master);
-    tcase_add_test(tc, a_replica_keeps_its_master_while_it_names_one_we_do_not_know);
-    tcase_add_test(tc, the_epoch_in_a_replicas_header_is_not_its_own);
-    tcase_add_test(tc, who_no_longer_reads_light_headers_is_sent_none);
-    tcase_add_test(tc, an_address_its_header_tells_is_saved);
-    tcase_add_test(tc, an_address_of_a_node_we_cannot_reach_changes_nothing_but_that);
-    tcase_add_test(tc, a_host_name_of_one_letter_is_shown);
-    tcase_add_test(tc, a_host_name_that_is_new_is_saved);
-    tcase_add_test(tc, a_node_told_as_failed_has_failed_now);
-    tcase_add_test(tc, a_place_that_is_used_again_has_no_name_of_the_last_one);
-    tcase_add_test(tc, who_follows_takes_the_shard_of_its_master);
-    tcase_add_test(tc, who_follows_one_that_never_told_its_shard_keeps_its_own);
-    tcase_add_test(tc, a_master_takes_over_from_who_follows_it_and_keeps_its_later_epoch);
-    tcase_add_test(tc, we_have_the_slots_of_who_follows_us_and_no_epoch_that_we_did_not_take);
-    tcase_add_test(tc, who_follows_imports_no_more);
-    tcase_add_test(tc, a_fresh_node_takes_the_first_epoch_and_keeps_it);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

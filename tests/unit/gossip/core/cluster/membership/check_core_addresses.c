@@ -51,7 +51,7 @@ static void pass(int64_t ms)
         solo_tick(&s, TICK_MS);
 }
 
-START_TEST(who_is_silent_where_it_was_has_moved)
+TEST(who_is_silent_where_it_was_has_moved)
 {
     hear_from("127.0.0.5");
     ck_assert_uint_eq(solo_pings_to(&s, 1), 1);
@@ -59,9 +59,8 @@ START_TEST(who_is_silent_where_it_was_has_moved)
     pass(1100);
     ck_assert(is_at("127.0.0.5"));
 }
-END_TEST
 
-START_TEST(who_is_refused_where_it_was_has_moved_at_once)
+TEST(who_is_refused_where_it_was_has_moved_at_once)
 {
     hear_from("127.0.0.5");
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = at_first});
@@ -73,10 +72,9 @@ START_TEST(who_is_refused_where_it_was_has_moved_at_once)
     solo_tick(&s, TICK_MS);
     ck_assert(is_at("127.0.0.5"));
 }
-END_TEST
 
 /* Each of two processes connects again when the other's connection took its place. */
-START_TEST(the_first_address_stays_while_its_process_is_there)
+TEST(the_first_address_stays_while_its_process_is_there)
 {
     for (int i = 0; i < 20; i++) {
         hear_from("127.0.0.5");
@@ -98,9 +96,8 @@ START_TEST(the_first_address_stays_while_its_process_is_there)
     ck_assert_uint_eq(t->second_n, 0); /* it was not heard from any more */
     hs_topo_destroy(t);
 }
-END_TEST
 
-START_TEST(a_known_twin_takes_over_a_second_after_the_first_process_falls_silent)
+TEST(a_known_twin_takes_over_a_second_after_the_first_process_falls_silent)
 {
     hear_from("127.0.0.5");
     hear_from("127.0.0.1");
@@ -114,10 +111,9 @@ START_TEST(a_known_twin_takes_over_a_second_after_the_first_process_falls_silent
     pass(1100);
     ck_assert(is_at("127.0.0.5"));
 }
-END_TEST
 
 /* The second process was there for a moment, and ended before the first one starts again. */
-START_TEST(who_starts_again_is_not_sought_where_a_second_process_was)
+TEST(who_starts_again_is_not_sought_where_a_second_process_was)
 {
     hear_from("127.0.0.5");
     answer_from("127.0.0.1");
@@ -132,18 +128,16 @@ START_TEST(who_starts_again_is_not_sought_where_a_second_process_was)
     hear_from("127.0.0.5"); /* it is there after all */
     ck_assert(is_at("127.0.0.5"));
 }
-END_TEST
 
-START_TEST(who_announces_another_address_is_followed_with_its_next_answer)
+TEST(who_announces_another_address_is_followed_with_its_next_answer)
 {
     hear_from("127.0.0.5");
     answer_from("127.0.0.5");
     ck_assert(is_at("127.0.0.5"));
 }
-END_TEST
 
 /* It was met at one address of its host, and connects from another one. */
-START_TEST(one_process_with_two_addresses_is_followed_after_half_a_node_timeout)
+TEST(one_process_with_two_addresses_is_followed_after_half_a_node_timeout)
 {
     hear_from("127.0.0.5");
     answer_from("127.0.0.1");
@@ -152,9 +146,8 @@ START_TEST(one_process_with_two_addresses_is_followed_after_half_a_node_timeout)
     pass(300);
     ck_assert(is_at("127.0.0.5"));
 }
-END_TEST
 
-START_TEST(who_is_replaced_by_another_node_where_it_was_has_moved)
+TEST(who_is_replaced_by_another_node_where_it_was_has_moved)
 {
     struct hs_hdr other = solo_hdr(7);
 
@@ -163,9 +156,8 @@ START_TEST(who_is_replaced_by_another_node_where_it_was_has_moved)
     ck_assert(is_at("127.0.0.5"));
     ck_assert(!has_flag(s.core, 1, HS_NODE_NOADDR));
 }
-END_TEST
 
-START_TEST(another_client_port_is_no_other_place)
+TEST(another_client_port_is_no_other_place)
 {
     struct hs_hdr h = solo_hdr(1);
 
@@ -174,32 +166,13 @@ START_TEST(another_client_port_is_no_other_place)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert(core_node_address_is(s.core, 1, "127.0.0.1", 7100, 0, 17001));
 }
-END_TEST
 
-START_TEST(who_is_forgotten_has_no_second_address_left)
+TEST(who_is_forgotten_has_no_second_address_left)
 {
     hear_from("127.0.0.5");
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(1)}),
                      HS_CMD_OK);
     ck_assert_uint_eq(s.core->second_addresses_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/addresses");
-    TCase *tc = tcase_create("addresses");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, who_is_silent_where_it_was_has_moved);
-    tcase_add_test(tc, who_is_refused_where_it_was_has_moved_at_once);
-    tcase_add_test(tc, the_first_address_stays_while_its_process_is_there);
-    tcase_add_test(tc, a_known_twin_takes_over_a_second_after_the_first_process_falls_silent);
-    tcase_add_test(tc, who_starts_again_is_not_sought_where_a_second_process_was);
-    tcase_add_test(tc, who_announces_another_address_is_followed_with_its_next_answer);
-    tcase_add_test(tc, one_process_with_two_addresses_is_followed_after_half_a_node_timeout);
-    tcase_add_test(tc, who_is_replaced_by_another_node_where_it_was_has_moved);
-    tcase_add_test(tc, another_client_port_is_no_other_place);
-    tcase_add_test(tc, who_is_forgotten_has_no_second_address_left);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

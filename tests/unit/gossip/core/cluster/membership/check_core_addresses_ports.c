@@ -16,7 +16,7 @@ static struct hs_link start_connected(void)
     return answers(PEER, header_of(PEER));
 }
 
-START_TEST(a_new_client_port_is_taken_at_once_and_keeps_the_link)
+TEST(a_new_client_port_is_taken_at_once_and_keeps_the_link)
 {
     struct hs_hdr h = header_of(PEER);
 
@@ -26,9 +26,8 @@ START_TEST(a_new_client_port_is_taken_at_once_and_keeps_the_link)
     ck_assert_uint_eq(shown(PEER)->tls_port, 7443);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 0);
 }
-END_TEST
 
-START_TEST(a_new_bus_port_causes_a_probe_of_the_old_port)
+TEST(a_new_bus_port_causes_a_probe_of_the_old_port)
 {
     struct hs_hdr h = header_of(PEER);
 
@@ -38,9 +37,8 @@ START_TEST(a_new_bus_port_causes_a_probe_of_the_old_port)
     ck_assert_uint_eq(solo_pings_to(&s, PEER), 1);
     ck_assert_uint_eq(shown(PEER)->cport, header_of(PEER).cport);
 }
-END_TEST
 
-START_TEST(a_reply_confirms_the_second_address_only_if_all_ports_match)
+TEST(a_reply_confirms_the_second_address_only_if_all_ports_match, .loops = 4)
 {
     struct hs_link outbound = start_connected();
     struct hs_hdr reply = elsewhere(PEER);
@@ -53,9 +51,8 @@ START_TEST(a_reply_confirms_the_second_address_only_if_all_ports_match)
     hello_with(outbound, HS_MSG_PONG, reply);
     ck_assert_str_eq(shown(PEER)->ip, matches ? "127.0.0.5" : "127.0.0.1");
 }
-END_TEST
 
-START_TEST(a_second_address_that_gossip_has_confirmed_is_no_twin)
+TEST(a_second_address_that_gossip_has_confirmed_is_no_twin)
 {
     struct hs_gossip entry = {.id = solo_id(PEER),
                               .ip = "127.0.0.5",
@@ -74,10 +71,9 @@ START_TEST(a_second_address_that_gossip_has_confirmed_is_no_twin)
     ck_assert_uint_eq(s.core->second_addresses_n, 0);
     ck_assert_str_eq(shown(PEER)->ip, "127.0.0.5");
 }
-END_TEST
 
 /* The first process keeps its link, or loses its link. */
-START_TEST(a_known_twin_displaces_no_link)
+TEST(a_known_twin_displaces_no_link, .loops = 2)
 {
     start_connected();
     pings(elsewhere(PEER));
@@ -93,9 +89,8 @@ START_TEST(a_known_twin_displaces_no_link)
     ck_assert_uint_eq(core_link(s.core, second)->node, _i == 0 ? NIL16 : PEER);
     ck_assert(_i != 0 || core_link(s.core, first) != NULL);
 }
-END_TEST
 
-START_TEST(a_full_table_accepts_a_move_without_a_probe)
+TEST(a_full_table_accepts_a_move_without_a_probe)
 {
     enum { LAST = HS_TOPO_SECOND_MAX + 1 };
 
@@ -107,7 +102,6 @@ START_TEST(a_full_table_accepts_a_move_without_a_probe)
     ck_assert_str_eq(shown(LAST)->ip, "127.0.0.5");
     ck_assert_uint_eq(s.core->counters[COUNT_second_addresses_full], 1);
 }
-END_TEST
 
 static void client_ports_arrive(uint16_t port, uint16_t tls_port)
 {
@@ -116,7 +110,7 @@ static void client_ports_arrive(uint16_t port, uint16_t tls_port)
     hello(peers[PEER].in, HS_MSG_PING);
 }
 
-START_TEST(announced_client_ports_cause_a_save_only_when_they_change)
+TEST(announced_client_ports_cause_a_save_only_when_they_change)
 {
     start_cluster(solo_topo(2));
     connects(PEER);
@@ -128,9 +122,8 @@ START_TEST(announced_client_ports_cause_a_save_only_when_they_change)
     client_ports_arrive(0, 6381);
     ck_assert_uint_eq(shown(PEER)->client_tls_port, 6381);
 }
-END_TEST
 
-START_TEST(gossip_moves_an_overlay_member_only_without_a_live_record)
+TEST(gossip_moves_an_overlay_member_only_without_a_live_record, .loops = 3)
 {
     enum { MEMBER = 2, NO_RECORD = 0, ALIVE = 1, SUSPECT = 2 };
     struct hs_gossip entry = {.id = solo_id(MEMBER),
@@ -150,22 +143,5 @@ START_TEST(gossip_moves_an_overlay_member_only_without_a_live_record)
     solo_ping(&s, connects(3), HS_MSG_PING, &redis, &entry);
     ck_assert_str_eq(shown(MEMBER)->ip, _i == ALIVE ? "127.0.0.1" : "127.0.0.5");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_addresses_ports");
-    TCase *tc = tcase_create("addresses_ports");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, a_new_client_port_is_taken_at_once_and_keeps_the_link);
-    tcase_add_test(tc, a_new_bus_port_causes_a_probe_of_the_old_port);
-    tcase_add_loop_test(tc, a_reply_confirms_the_second_address_only_if_all_ports_match, 0, 4);
-    tcase_add_test(tc, a_second_address_that_gossip_has_confirmed_is_no_twin);
-    tcase_add_loop_test(tc, a_known_twin_displaces_no_link, 0, 2);
-    tcase_add_test(tc, a_full_table_accepts_a_move_without_a_probe);
-    tcase_add_test(tc, announced_client_ports_cause_a_save_only_when_they_change);
-    tcase_add_loop_test(tc, gossip_moves_an_overlay_member_only_without_a_live_record, 0, 3);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

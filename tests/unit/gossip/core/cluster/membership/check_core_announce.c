@@ -43,7 +43,7 @@ static bool last_pong_has(uint16_t slot)
     return hs_slot_test(solo_msg(&s, HS_MSG_PONG, 0).frame + HS_OFF_SLOTS, slot);
 }
 
-START_TEST(new_slots_are_told_to_all_once_they_are_saved)
+TEST(new_slots_are_told_to_all_once_they_are_saved)
 {
     start(2);
     order(HS_CMD_ADDSLOTS, 100);
@@ -53,9 +53,8 @@ START_TEST(new_slots_are_told_to_all_once_they_are_saved)
     ck_assert(last_pong_has(100));
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).gossip_n, 0);
 }
-END_TEST
 
-START_TEST(slots_that_are_given_up_are_told_of_too)
+TEST(slots_that_are_given_up_are_told_of_too)
 {
     static const enum hs_cmd_type types[] = {HS_CMD_DELSLOTS, HS_CMD_FLUSHSLOTS};
 
@@ -71,9 +70,8 @@ START_TEST(slots_that_are_given_up_are_told_of_too)
         solo_ticks(&s, 2);
     }
 }
-END_TEST
 
-START_TEST(changes_of_a_moment_are_told_together)
+TEST(changes_of_a_moment_are_told_together)
 {
     uint32_t sent = 0;
 
@@ -91,9 +89,8 @@ START_TEST(changes_of_a_moment_are_told_together)
     solo_ticks(&s, 5);
     ck_assert_uint_eq(s.core->announcement.seq, 0);
 }
-END_TEST
 
-START_TEST(replicas_are_told_of_each_change)
+TEST(replicas_are_told_of_each_change)
 {
     start(SELF);
     for (uint16_t slot = 100; slot < 150; slot++) {
@@ -103,9 +100,8 @@ START_TEST(replicas_are_told_of_each_change)
         ck_assert(last_pong_has(slot));
     }
 }
-END_TEST
 
-START_TEST(large_clusters_are_told_less_often)
+TEST(large_clusters_are_told_less_often)
 {
     int64_t first_at;
 
@@ -125,9 +121,8 @@ START_TEST(large_clusters_are_told_less_often)
         solo_tick(&s, TICK_MS);
     ck_assert_int_eq(s.now.mono.ms - first_at, 500); /* 2,000 PONGs a second */
 }
-END_TEST
 
-START_TEST(a_new_role_does_not_wait)
+TEST(a_new_role_does_not_wait)
 {
     start(2);
     order(HS_CMD_ADDSLOTS, 100);
@@ -139,30 +134,13 @@ START_TEST(a_new_role_does_not_wait)
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 3);
 }
-END_TEST
 
-START_TEST(what_is_not_our_own_is_not_announced)
+TEST(what_is_not_our_own_is_not_announced)
 {
     start(2);
     order(HS_CMD_DELSLOTS, 1); /* node 1's, and only here */
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/announce");
-    TCase *tc = tcase_create("announce");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, new_slots_are_told_to_all_once_they_are_saved);
-    tcase_add_test(tc, slots_that_are_given_up_are_told_of_too);
-    tcase_add_test(tc, changes_of_a_moment_are_told_together);
-    tcase_add_test(tc, replicas_are_told_of_each_change);
-    tcase_add_test(tc, large_clusters_are_told_less_often);
-    tcase_add_test(tc, a_new_role_does_not_wait);
-    tcase_add_test(tc, what_is_not_our_own_is_not_announced);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -39,7 +39,7 @@ static struct hs_life_ext life_told_to_peer(void)
     return hs_wire_life(&pong);
 }
 
-START_TEST(a_lone_seed_accepts_only_the_first_inviter_until_the_invitation_expires)
+TEST(a_lone_seed_accepts_only_the_first_inviter_until_the_invitation_expires)
 {
     start(solo_topo(1));
     ck_assert(admits(FIRST, 0));
@@ -49,9 +49,8 @@ START_TEST(a_lone_seed_accepts_only_the_first_inviter_until_the_invitation_expir
     pass_ms(T); /* the handshake with the first inviter ends */
     ck_assert(admits(SECOND, 0));
 }
-END_TEST
 
-START_TEST(a_seed_tells_its_members_before_it_accepts)
+TEST(a_seed_tells_its_members_before_it_accepts)
 {
     start(solo_topo(2));
     ck_assert(!life_told_to_peer().is_invited);
@@ -62,18 +61,16 @@ START_TEST(a_seed_tells_its_members_before_it_accepts)
     solo_tick(&s, 1);
     ck_assert(admits(FIRST, 0));
 }
-END_TEST
 
-START_TEST(a_member_and_a_stranger_without_slots_need_no_invitation)
+TEST(a_member_and_a_stranger_without_slots_need_no_invitation)
 {
     start(solo_topo(2));
     ck_assert(admits(FIRST, HS_ABLE_SLOTLESS));
     ck_assert(admits(PEER, 0));
     ck_assert(!life_told_to_peer().is_invited);
 }
-END_TEST
 
-START_TEST(a_cluster_with_slots_accepts_every_automatic_meet)
+TEST(a_cluster_with_slots_accepts_every_automatic_meet)
 {
     start(three_voters_among(3));
     peer_is_invited(claim_of(PEER, 2, 1, 1));
@@ -81,9 +78,8 @@ START_TEST(a_cluster_with_slots_accepts_every_automatic_meet)
     ck_assert(admits(SECOND, 0));
     ck_assert(!life_told_to_peer().is_invited);
 }
-END_TEST
 
-START_TEST(a_seed_that_gets_slots_during_the_notice_refuses_the_inviter)
+TEST(a_seed_that_gets_slots_during_the_notice_refuses_the_inviter)
 {
     start(solo_topo(2));
     ck_assert(!admits(FIRST, 0));
@@ -91,9 +87,8 @@ START_TEST(a_seed_that_gets_slots_during_the_notice_refuses_the_inviter)
     solo_tick(&s, NOTICE_MS);
     ck_assert(!admits(FIRST, 0));
 }
-END_TEST
 
-START_TEST(a_seed_defers_to_a_member_that_was_invited_before)
+TEST(a_seed_defers_to_a_member_that_was_invited_before)
 {
     start(solo_topo(2));
     peer_is_invited(header_of(PEER));
@@ -102,9 +97,8 @@ START_TEST(a_seed_defers_to_a_member_that_was_invited_before)
     ck_assert(!admits(FIRST, 0));
     ck_assert(!life_told_to_peer().is_invited);
 }
-END_TEST
 
-START_TEST(of_two_invited_seeds_the_lower_id_goes_ahead)
+TEST(of_two_invited_seeds_the_lower_id_goes_ahead, .loops = 2)
 {
     bool has_lower_id = _i == 0;
     struct hs_topo *boot = solo_topo(2);
@@ -116,9 +110,8 @@ START_TEST(of_two_invited_seeds_the_lower_id_goes_ahead)
     solo_tick(&s, NOTICE_MS);
     ck_assert_int_eq(admits(FIRST, 0), has_lower_id);
 }
-END_TEST
 
-START_TEST(a_meet_says_whether_it_is_automatic_and_whether_unnamed_nodes_are_admitted)
+TEST(a_meet_says_whether_it_is_automatic_and_whether_unnamed_nodes_are_admitted, .loops = 2)
 {
     bool is_set = _i == 1;
 
@@ -130,9 +123,8 @@ START_TEST(a_meet_says_whether_it_is_automatic_and_whether_unnamed_nodes_are_adm
     ck_assert_int_eq((abilities & HS_NAMED_AUTOMATIC) != 0, is_set);
     ck_assert_int_eq((abilities & HS_NAMED_ADMITS) != 0, is_set);
 }
-END_TEST
 
-START_TEST(an_unnamed_cluster_with_a_shared_key_reads_the_key_ids_of_its_members)
+TEST(an_unnamed_cluster_with_a_shared_key_reads_the_key_ids_of_its_members)
 {
     const struct hs_life_ext life = {.keys = {{7, 8}}};
     uint64_t version = 0;
@@ -148,9 +140,8 @@ START_TEST(an_unnamed_cluster_with_a_shared_key_reads_the_key_ids_of_its_members
     ck_assert_mem_eq(&shown(PEER)->keys, &life.keys, sizeof(life.keys));
     ck_assert_uint_eq(hs_core_version(s.core), version); /* the repetition is no change */
 }
-END_TEST
 
-START_TEST(the_record_of_an_unnamed_node_with_a_shared_key_has_its_key_ids)
+TEST(the_record_of_an_unnamed_node_with_a_shared_key_has_its_key_ids)
 {
     s.conf.has_key = true;
     start_sparse(solo_topo(2));
@@ -161,25 +152,5 @@ START_TEST(the_record_of_an_unnamed_node_with_a_shared_key_has_its_key_ids)
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &fields);
     ck_assert_uint_eq(fields.life.keys.v[0], 7);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_invitations");
-    TCase *tc = tcase_create("invitations");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, a_lone_seed_accepts_only_the_first_inviter_until_the_invitation_expires);
-    tcase_add_test(tc, a_seed_tells_its_members_before_it_accepts);
-    tcase_add_test(tc, a_member_and_a_stranger_without_slots_need_no_invitation);
-    tcase_add_test(tc, a_cluster_with_slots_accepts_every_automatic_meet);
-    tcase_add_test(tc, a_seed_that_gets_slots_during_the_notice_refuses_the_inviter);
-    tcase_add_test(tc, a_seed_defers_to_a_member_that_was_invited_before);
-    tcase_add_loop_test(tc, of_two_invited_seeds_the_lower_id_goes_ahead, 0, 2);
-    tcase_add_loop_test(
-        tc, a_meet_says_whether_it_is_automatic_and_whether_unnamed_nodes_are_admitted, 0, 2);
-    tcase_add_test(tc, an_unnamed_cluster_with_a_shared_key_reads_the_key_ids_of_its_members);
-    tcase_add_test(tc, the_record_of_an_unnamed_node_with_a_shared_key_has_its_key_ids);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -21,7 +21,7 @@ static void list_completes_after(int64_t ms)
     ck_assert(view()->has_list);
 }
 
-START_TEST(the_only_seed_founds_a_list_five_seconds_after_the_first_notice)
+TEST(the_only_seed_founds_a_list_five_seconds_after_the_first_notice)
 {
     start_from(nodes_conf(0));
     command((struct hs_cmd){.type = HS_CMD_NO_SEED});
@@ -29,9 +29,8 @@ START_TEST(the_only_seed_founds_a_list_five_seconds_after_the_first_notice)
     command((struct hs_cmd){.type = HS_CMD_NO_SEED});
     list_completes_after(FOUNDING_MS - 2000);
 }
-END_TEST
 
-START_TEST(a_node_that_was_reset_founds_no_list)
+TEST(a_node_that_was_reset_founds_no_list)
 {
     start_from(nodes_conf(0));
     command((struct hs_cmd){.type = HS_CMD_RESET});
@@ -39,17 +38,15 @@ START_TEST(a_node_that_was_reset_founds_no_list)
     run(KEEP_MS + SLACK_MS);
     ck_assert(!view()->has_list);
 }
-END_TEST
 
-START_TEST(a_node_that_reaches_a_minority_waits_for_the_hold_time)
+TEST(a_node_that_reaches_a_minority_waits_for_the_hold_time)
 {
     silence(1, 3);
     start_from(nodes_conf(4));
     list_completes_after(KEEP_MS);
 }
-END_TEST
 
-START_TEST(a_node_that_loses_its_last_link_waits_for_the_hold_time)
+TEST(a_node_that_loses_its_last_link_waits_for_the_hold_time)
 {
     s.conf.node_timeout_ms = 1000;
     start_from(nodes_conf(2));
@@ -57,9 +54,8 @@ START_TEST(a_node_that_loses_its_last_link_waits_for_the_hold_time)
     silence(1, 2);
     list_completes_after(KEEP_MS - SLACK_MS);
 }
-END_TEST
 
-START_TEST(members_that_are_failed_or_have_no_address_are_not_awaited)
+TEST(members_that_are_failed_or_have_no_address_are_not_awaited)
 {
     struct hs_topo *boot = nodes_conf(5);
 
@@ -70,9 +66,8 @@ START_TEST(members_that_are_failed_or_have_no_address_are_not_awaited)
     start_from(boot);
     list_completes_after(QUIET_MS);
 }
-END_TEST
 
-START_TEST(a_cluster_that_keeps_growing_gets_its_list_after_30_seconds)
+TEST(a_cluster_that_keeps_growing_gets_its_list_after_30_seconds)
 {
     s.conf.keep_ms = 10 * GROWTH_MS;
     start_from(nodes_conf(1));
@@ -84,7 +79,6 @@ START_TEST(a_cluster_that_keeps_growing_gets_its_list_after_30_seconds)
     run(SLACK_MS);
     ck_assert(view()->has_list);
 }
-END_TEST
 
 /* ---- the sparse mesh ---- */
 
@@ -103,7 +97,7 @@ static void equal_hash_arrives(void)
     mesh_frame_with(peers[1].in, (struct hs_mesh_hdr){.hash = s.core->mesh.hash});
 }
 
-START_TEST(an_equal_hash_completes_the_list_only_if_the_neighbour_has_a_list)
+TEST(an_equal_hash_completes_the_list_only_if_the_neighbour_has_a_list)
 {
     start_sparse(1, HS_MESH_NO_LIST);
     equal_hash_arrives();
@@ -112,29 +106,25 @@ START_TEST(an_equal_hash_completes_the_list_only_if_the_neighbour_has_a_list)
     equal_hash_arrives();
     ck_assert(view()->has_list);
 }
-END_TEST
 
-START_TEST(no_timer_completes_the_list_while_a_neighbour_has_a_different_list)
+TEST(no_timer_completes_the_list_while_a_neighbour_has_a_different_list)
 {
     start_sparse(1, 0);
     run(KEEP_MS + SLACK_MS);
     ck_assert(!view()->has_list);
 }
-END_TEST
 
-START_TEST(nodes_without_a_list_found_a_list_after_five_seconds)
+TEST(nodes_without_a_list_found_a_list_after_five_seconds)
 {
     start_sparse(2, HS_MESH_NO_LIST);
     list_completes_after(FOUNDING_MS);
 }
-END_TEST
 
-START_TEST(a_node_waits_with_a_neighbour_that_misses_most_members)
+TEST(a_node_waits_with_a_neighbour_that_misses_most_members)
 {
     start_sparse(1, HS_MESH_NO_LIST | HS_MESH_MISSES_MOST);
     list_completes_after(KEEP_MS);
 }
-END_TEST
 
 /* ---- silent members ---- */
 
@@ -150,7 +140,7 @@ static void start_with_service(void)
     run(TIMEOUT_MS);
 }
 
-START_TEST(silent_members_stay_in_service_only_while_they_are_the_majority)
+TEST(silent_members_stay_in_service_only_while_they_are_the_majority, .loops = 4)
 {
     uint32_t silent_n = _i % 2 == 0 ? 3 : 4; /* of 7 */
 
@@ -162,9 +152,8 @@ START_TEST(silent_members_stay_in_service_only_while_they_are_the_majority)
     ck_assert_int_eq(shown(1)->is_kept, silent_n == 4);
     ck_assert_uint_eq(view()->kept_n, silent_n == 4 ? 4 : 0);
 }
-END_TEST
 
-START_TEST(a_member_whose_host_refuses_connections_is_neither_held_nor_counted)
+TEST(a_member_whose_host_refuses_connections_is_neither_held_nor_counted)
 {
     start_with_service();
     forget(1);
@@ -175,9 +164,8 @@ START_TEST(a_member_whose_host_refuses_connections_is_neither_held_nor_counted)
     ck_assert(!shown(2)->is_kept);
     ck_assert_uint_eq(view()->kept_n, 3);
 }
-END_TEST
 
-START_TEST(a_hold_ends_after_the_hold_time_and_its_members_then_support_no_other_hold)
+TEST(a_hold_ends_after_the_hold_time_and_its_members_then_support_no_other_hold)
 {
     start_with_service();
     silence(1, 4);
@@ -188,9 +176,8 @@ START_TEST(a_hold_ends_after_the_hold_time_and_its_members_then_support_no_other
     ck_assert_int_eq(state_of(5), HS_MEMBER_PFAIL);
     ck_assert_uint_eq(view()->kept_n, 0);
 }
-END_TEST
 
-START_TEST(a_hold_outlasts_the_partition_while_links_recover)
+TEST(a_hold_outlasts_the_partition_while_links_recover)
 {
     start_with_service();
     silence(1, 4);
@@ -207,10 +194,9 @@ START_TEST(a_hold_outlasts_the_partition_while_links_recover)
     run(2 * TIMEOUT_MS);
     ck_assert_uint_eq(view()->kept_n, 0);
 }
-END_TEST
 
 /* Most members are not tried yet, so their entries are still alive. */
-START_TEST(dead_links_show_a_partition_before_most_members_of_a_sparse_mesh_are_silent)
+TEST(dead_links_show_a_partition_before_most_members_of_a_sparse_mesh_are_silent)
 {
     enum { MANY = 60 };
 
@@ -233,29 +219,5 @@ START_TEST(dead_links_show_a_partition_before_most_members_of_a_sparse_mesh_are_
     ck_assert(shown(MANY / 2)->is_kept);
     ck_assert_uint_lt(s.core->mesh.down_n, MANY / 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_list_trust");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, the_only_seed_founds_a_list_five_seconds_after_the_first_notice);
-    tcase_add_test(t, a_node_that_was_reset_founds_no_list);
-    tcase_add_test(t, a_node_that_reaches_a_minority_waits_for_the_hold_time);
-    tcase_add_test(t, a_node_that_loses_its_last_link_waits_for_the_hold_time);
-    tcase_add_test(t, members_that_are_failed_or_have_no_address_are_not_awaited);
-    tcase_add_test(t, a_cluster_that_keeps_growing_gets_its_list_after_30_seconds);
-    tcase_add_test(t, an_equal_hash_completes_the_list_only_if_the_neighbour_has_a_list);
-    tcase_add_test(t, no_timer_completes_the_list_while_a_neighbour_has_a_different_list);
-    tcase_add_test(t, nodes_without_a_list_found_a_list_after_five_seconds);
-    tcase_add_test(t, a_node_waits_with_a_neighbour_that_misses_most_members);
-    tcase_add_loop_test(t, silent_members_stay_in_service_only_while_they_are_the_majority, 0, 4);
-    tcase_add_test(t, a_member_whose_host_refuses_connections_is_neither_held_nor_counted);
-    tcase_add_test(t, a_hold_ends_after_the_hold_time_and_its_members_then_support_no_other_hold);
-    tcase_add_test(t, a_hold_outlasts_the_partition_while_links_recover);
-    tcase_add_test(t, dead_links_show_a_partition_before_most_members_of_a_sparse_mesh_are_silent);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

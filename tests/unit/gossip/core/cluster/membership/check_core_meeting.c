@@ -14,7 +14,7 @@ static void meet_partner_that_never_dials(void)
     RUN_UNTIL(peers[PEER].got[HS_MSG_MEET] == 1);
 }
 
-START_TEST(each_meet_has_its_own_connection)
+TEST(each_meet_has_its_own_connection)
 {
     meet_partner_that_never_dials();
     for (uint32_t n = 2; n <= 4; n++) {
@@ -22,9 +22,8 @@ START_TEST(each_meet_has_its_own_connection)
         ck_assert_uint_eq(peers[PEER].dials_n, n);
     }
 }
-END_TEST
 
-START_TEST(another_node_at_the_address_gets_no_meet)
+TEST(another_node_at_the_address_gets_no_meet)
 {
     meet_partner_that_never_dials();
     peers[PEER].host = HOST_SILENT;
@@ -35,16 +34,5 @@ START_TEST(another_node_at_the_address_gets_no_meet)
     ck_assert_uint_eq(COUNTER(id_mismatch), 1);
     ck_assert_uint_eq(peers[PEER].got[HS_MSG_MEET], 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_meeting");
-    TCase *tc = tcase_create("meeting");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, each_meet_has_its_own_connection);
-    tcase_add_test(tc, another_node_at_the_address_gets_no_meet);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

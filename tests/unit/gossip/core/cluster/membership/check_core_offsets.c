@@ -22,7 +22,7 @@ static void relays_offset(uint64_t offset, uint64_t version)
     relays_record(h, version);
 }
 
-START_TEST(only_a_change_between_zero_and_not_zero_writes_a_record)
+TEST(only_a_change_between_zero_and_not_zero_writes_a_record)
 {
     start_sparse(three_voters_among(4));
     run(200);
@@ -31,9 +31,8 @@ START_TEST(only_a_change_between_zero_and_not_zero_writes_a_record)
     ck_assert(!is_news(6));
     ck_assert(is_news(0));
 }
-END_TEST
 
-START_TEST(a_record_changes_the_readiness_of_a_linked_member_but_not_its_offset)
+TEST(a_record_changes_the_readiness_of_a_linked_member_but_not_its_offset)
 {
     start_sparse(three_voters_among(4));
     peers[MEMBER].mesh = HS_MESH_SPARSE;
@@ -47,9 +46,8 @@ START_TEST(a_record_changes_the_readiness_of_a_linked_member_but_not_its_offset)
     relays_offset(0, VERSION + 6);
     ck_assert_int_eq(shown(MEMBER)->repl_offset, 0);
 }
-END_TEST
 
-START_TEST(the_record_corrects_a_late_heartbeat_when_the_link_closes)
+TEST(the_record_corrects_a_late_heartbeat_when_the_link_closes)
 {
     start_sparse(three_voters_among(4));
     peers[MEMBER].mesh = HS_MESH_SPARSE;
@@ -63,17 +61,5 @@ START_TEST(the_record_corrects_a_late_heartbeat_when_the_link_closes)
     closes(l);
     ck_assert_int_eq(shown(MEMBER)->repl_offset, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_offsets");
-    TCase *tc = tcase_create("offsets");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, only_a_change_between_zero_and_not_zero_writes_a_record);
-    tcase_add_test(tc, a_record_changes_the_readiness_of_a_linked_member_but_not_its_offset);
-    tcase_add_test(tc, the_record_corrects_a_late_heartbeat_when_the_link_closes);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -51,16 +51,15 @@ static int64_t moved_after(uint16_t to, int64_t most_ms)
     return -1;
 }
 
-START_TEST(an_orphan_waits_five_seconds_and_no_longer)
+TEST(an_orphan_waits_five_seconds_and_no_longer)
 {
     solo_start(&s, topo());
     int64_t ms = moved_after(ORPHAN, 8000);
     ck_assert_int_gt(ms, 5000);
     ck_assert_int_le(ms, 5300);
 }
-END_TEST
 
-START_TEST(a_failed_replica_with_a_smaller_id_keeps_its_turn)
+TEST(a_failed_replica_with_a_smaller_id_keeps_its_turn)
 {
     struct hs_topo *boot = topo();
 
@@ -69,10 +68,9 @@ START_TEST(a_failed_replica_with_a_smaller_id_keeps_its_turn)
     solo_start(&s, boot);
     ck_assert_int_eq(moved_after(ORPHAN, 8000), -1);
 }
-END_TEST
 
 /* Looking for orphans walks all nodes, so it must not go on while all is well. */
-START_TEST(a_master_becomes_an_orphan_with_its_first_slot)
+TEST(a_master_becomes_an_orphan_with_its_first_slot)
 {
     solo_start(&s, topo());
     core_slots_move(s.core, ORPHAN, GIVER);
@@ -82,10 +80,9 @@ START_TEST(a_master_becomes_an_orphan_with_its_first_slot)
     core_slot_set(s.core, 0, ORPHAN);
     ck_assert_int_gt(moved_after(ORPHAN, 8000), 5000);
 }
-END_TEST
 
 /* ORPHAN's place taken by a master that has one replica more than ours. */
-START_TEST(only_those_of_the_master_with_most_replicas_move)
+TEST(only_those_of_the_master_with_most_replicas_move)
 {
     struct hs_topo *boot = solo_topo(9);
 
@@ -101,9 +98,8 @@ START_TEST(only_those_of_the_master_with_most_replicas_move)
     solo_start(&s, boot);
     ck_assert_int_eq(moved_after(3, 8000), -1);
 }
-END_TEST
 
-START_TEST(nobody_moves_while_the_cluster_is_down)
+TEST(nobody_moves_while_the_cluster_is_down)
 {
     struct hs_topo *boot = topo();
 
@@ -111,18 +107,16 @@ START_TEST(nobody_moves_while_the_cluster_is_down)
     solo_start(&s, boot);
     ck_assert_int_eq(moved_after(ORPHAN, 8000), -1);
 }
-END_TEST
 
-START_TEST(suspected_fellows_do_not_count_as_staying_behind)
+TEST(suspected_fellows_do_not_count_as_staying_behind)
 {
     solo_start(&s, topo());
     core_node_flags(s.core, FELLOW, HS_NODE_PFAIL, 0);
     core_node_flags(s.core, LAST, HS_NODE_PFAIL, 0);
     ck_assert_int_eq(moved_after(ORPHAN, 8000), -1);
 }
-END_TEST
 
-START_TEST(an_only_replica_stays_whatever_the_barrier)
+TEST(an_only_replica_stays_whatever_the_barrier)
 {
     s.conf.migration_barrier = 0;
     solo_start(&s, topo());
@@ -132,7 +126,6 @@ START_TEST(an_only_replica_stays_whatever_the_barrier)
     }
     ck_assert_int_eq(moved_after(ORPHAN, 8000), -1);
 }
-END_TEST
 
 /* Beside ORPHAN that master has lost its replicas; GIVER has two left. */
 static void second_orphan(uint16_t ix, uint16_t owner_of_slot_1)
@@ -146,21 +139,19 @@ static void second_orphan(uint16_t ix, uint16_t owner_of_slot_1)
     core_node_flags(s.core, ix, HS_NODE_MIGRATE_TO, 0);
 }
 
-START_TEST(the_first_of_two_orphans_is_helped)
+TEST(the_first_of_two_orphans_is_helped)
 {
     second_orphan(LAST, LAST);
     ck_assert_int_gt(moved_after(ORPHAN, 8000), 5000);
 }
-END_TEST
 
-START_TEST(an_orphan_without_slots_is_passed_over)
+TEST(an_orphan_without_slots_is_passed_over)
 {
     second_orphan(FELLOW, ORPHAN);
     ck_assert_int_gt(moved_after(ORPHAN, 8000), 5000);
 }
-END_TEST
 
-START_TEST(an_orphan_in_the_first_place_of_the_table_is_helped_too)
+TEST(an_orphan_in_the_first_place_of_the_table_is_helped_too)
 {
     struct hs_topo *boot = solo_topo(5);
 
@@ -174,24 +165,5 @@ START_TEST(an_orphan_in_the_first_place_of_the_table_is_helped_too)
     solo_start(&s, boot);
     ck_assert_int_gt(moved_after(1, 8000), 5000);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/migrate");
-    TCase *tc = tcase_create("migrate");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, an_orphan_waits_five_seconds_and_no_longer);
-    tcase_add_test(tc, a_failed_replica_with_a_smaller_id_keeps_its_turn);
-    tcase_add_test(tc, a_master_becomes_an_orphan_with_its_first_slot);
-    tcase_add_test(tc, only_those_of_the_master_with_most_replicas_move);
-    tcase_add_test(tc, nobody_moves_while_the_cluster_is_down);
-    tcase_add_test(tc, suspected_fellows_do_not_count_as_staying_behind);
-    tcase_add_test(tc, an_only_replica_stays_whatever_the_barrier);
-    tcase_add_test(tc, the_first_of_two_orphans_is_helped);
-    tcase_add_test(tc, an_orphan_without_slots_is_passed_over);
-    tcase_add_test(tc, an_orphan_in_the_first_place_of_the_table_is_helped_too);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -16,7 +16,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(a_master_that_follows_another_shard_leaves_its_slots_to_nobody)
+TEST(a_master_that_follows_another_shard_leaves_its_slots_to_nobody)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -28,9 +28,8 @@ START_TEST(a_master_that_follows_another_shard_leaves_its_slots_to_nobody)
     ck_assert_uint_eq(cold_of(s.core, 1)->master, 2);
     ck_assert_mem_eq(s.core->shards[1].hex, s.core->shards[2].hex, HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(a_master_that_follows_its_successor_hands_it_the_slots)
+TEST(a_master_that_follows_its_successor_hands_it_the_slots)
 {
     struct hs_hdr h = solo_hdr(2);
     struct hs_node_id master = solo_id(3);
@@ -44,10 +43,9 @@ START_TEST(a_master_that_follows_its_successor_hands_it_the_slots)
     ck_assert_uint_eq(cold_of(s.core, 3)->config_epoch, 8);
     ck_assert_uint_eq(cold_of(s.core, 2)->master, 3);
 }
-END_TEST
 
 /* 0: the header confirms the slot. 1: it does not. 2: the successor has claimed other slots. */
-START_TEST(an_update_names_no_slot_that_the_successor_may_never_have_had)
+TEST(an_update_names_no_slot_that_the_successor_may_never_have_had, .loops = 3)
 {
     uint8_t slots[HS_SLOTS_BYTES] = {0};
     struct hs_hdr h = solo_hdr(2);
@@ -67,9 +65,8 @@ START_TEST(an_update_names_no_slot_that_the_successor_may_never_have_had)
     core_slots_bitmap(s.core, 3, true, slots);
     ck_assert_int_eq(hs_slot_test(slots, 2), _i == 0);
 }
-END_TEST
 
-START_TEST(an_old_story_of_who_follows_whom_moves_no_slots)
+TEST(an_old_story_of_who_follows_whom_moves_no_slots)
 {
     struct hs_hdr h = solo_hdr(2);
     struct hs_node_id master = solo_id(3);
@@ -81,9 +78,8 @@ START_TEST(an_old_story_of_who_follows_whom_moves_no_slots)
     ck_assert_uint_eq(s.core->slots.owner[2], 2);
     ck_assert(has_flag(s.core, 2, HS_NODE_SLAVE));
 }
-END_TEST
 
-START_TEST(nobody_replicates_itself_and_an_unknown_master_is_none)
+TEST(nobody_replicates_itself_and_an_unknown_master_is_none)
 {
     struct hs_link l = solo_members(&s);
     struct hs_hdr h = solo_hdr(1);
@@ -100,10 +96,9 @@ START_TEST(nobody_replicates_itself_and_an_unknown_master_is_none)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert(has_flag(s.core, 1, HS_NODE_MASTER));
 }
-END_TEST
 
 /* Our master becomes a replica: of node 2, or of us, which is no chain. */
-START_TEST(a_replica_of_one_who_became_a_replica_follows_upwards)
+TEST(a_replica_of_one_who_became_a_replica_follows_upwards, .loops = 2)
 {
     struct hs_topo *boot = solo_topo(4);
     struct hs_hdr h = solo_hdr(1);
@@ -117,7 +112,6 @@ START_TEST(a_replica_of_one_who_became_a_replica_follows_upwards)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, _i == 0 ? 2 : 1);
 }
-END_TEST
 
 /* Node 2 owned slot 2 with epoch 5 and now says that it follows 1, both of one shard. */
 static void demote(struct hs_topo *boot, const struct hs_node_id *master, uint64_t epoch)
@@ -133,7 +127,7 @@ static void demote(struct hs_topo *boot, const struct hs_node_id *master, uint64
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
 }
 
-START_TEST(an_epoch_that_would_wrap_is_given_to_no_master_either)
+TEST(an_epoch_that_would_wrap_is_given_to_no_master_either)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_node_id master = solo_id(1);
@@ -144,9 +138,8 @@ START_TEST(an_epoch_that_would_wrap_is_given_to_no_master_either)
     ck_assert_uint_eq(s.core->current_epoch, 5);
     ck_assert_uint_eq(s.core->slots.owner[2], 2);
 }
-END_TEST
 
-START_TEST(we_do_not_become_a_master_because_another_says_it_follows_us)
+TEST(we_do_not_become_a_master_because_another_says_it_follows_us)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_node_id us = solo_id(0);
@@ -157,9 +150,8 @@ START_TEST(we_do_not_become_a_master_because_another_says_it_follows_us)
     demote(boot, &us, 6);
     ck_assert(has_flag(s.core, SELF, HS_NODE_SLAVE));
 }
-END_TEST
 
-START_TEST(a_replica_that_its_old_master_follows_is_a_master_with_its_slots)
+TEST(a_replica_that_its_old_master_follows_is_a_master_with_its_slots)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_node_id master = solo_id(1);
@@ -172,9 +164,8 @@ START_TEST(a_replica_that_its_old_master_follows_is_a_master_with_its_slots)
     ck_assert_uint_eq(s.core->slots.owner[2], 1);
     ck_assert_uint_eq(cold_of(s.core, 1)->config_epoch, 6);
 }
-END_TEST
 
-START_TEST(a_replica_that_owns_slots_gives_them_up_when_it_follows_another)
+TEST(a_replica_that_owns_slots_gives_them_up_when_it_follows_another)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_slot_range r = {0, 10};
@@ -191,9 +182,8 @@ START_TEST(a_replica_that_owns_slots_gives_them_up_when_it_follows_another)
     ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n, 0);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, 2);
 }
-END_TEST
 
-START_TEST(a_shard_is_not_derived_from_a_master_that_has_none)
+TEST(a_shard_is_not_derived_from_a_master_that_has_none)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(1);
@@ -207,25 +197,5 @@ START_TEST(a_shard_is_not_derived_from_a_master_that_has_none)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_int_eq(s.core->shards[1].hex[0], 'b');
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/role");
-    TCase *tc = tcase_create("role");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_master_that_follows_another_shard_leaves_its_slots_to_nobody);
-    tcase_add_test(tc, a_master_that_follows_its_successor_hands_it_the_slots);
-    tcase_add_test(tc, an_old_story_of_who_follows_whom_moves_no_slots);
-    tcase_add_test(tc, nobody_replicates_itself_and_an_unknown_master_is_none);
-    tcase_add_loop_test(tc, a_replica_of_one_who_became_a_replica_follows_upwards, 0, 2);
-    tcase_add_test(tc, an_epoch_that_would_wrap_is_given_to_no_master_either);
-    tcase_add_test(tc, we_do_not_become_a_master_because_another_says_it_follows_us);
-    tcase_add_test(tc, a_replica_that_its_old_master_follows_is_a_master_with_its_slots);
-    tcase_add_test(tc, a_replica_that_owns_slots_gives_them_up_when_it_follows_another);
-    tcase_add_test(tc, a_shard_is_not_derived_from_a_master_that_has_none);
-    tcase_add_loop_test(tc, an_update_names_no_slot_that_the_successor_may_never_have_had, 0, 3);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

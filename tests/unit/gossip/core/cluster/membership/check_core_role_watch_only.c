@@ -36,7 +36,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-START_TEST(no_command_gives_it_slots_or_a_master)
+TEST(no_command_gives_it_slots_or_a_master)
 {
     static const struct hs_slot_range range = {1, 1};
     const struct hs_cmd refused[] = {
@@ -56,9 +56,8 @@ START_TEST(no_command_gives_it_slots_or_a_master)
         .type = HS_CMD_SETSLOT_NODE, .setslot.slot = SLOT, .setslot.id = solo_id(HEIR)};
     ck_assert_int_eq(solo_command(&s, of_others), HS_CMD_OK);
 }
-END_TEST
 
-START_TEST(who_was_a_replica_starts_as_a_master_in_a_shard_of_its_own)
+TEST(who_was_a_replica_starts_as_a_master_in_a_shard_of_its_own)
 {
     teardown();
     solo_start(&s, as_replica());
@@ -66,10 +65,9 @@ START_TEST(who_was_a_replica_starts_as_a_master_in_a_shard_of_its_own)
     ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n, 0);
     ck_assert(!core_same_shard(s.core, SELF, OWNER));
 }
-END_TEST
 
 /* As a Valkey does that fails over in a shard without slots. */
-START_TEST(it_follows_nobody_who_takes_its_place)
+TEST(it_follows_nobody_who_takes_its_place)
 {
     struct hs_hdr h = solo_hdr(HEIR);
 
@@ -79,10 +77,9 @@ START_TEST(it_follows_nobody_who_takes_its_place)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert(i_am_master(s.core));
 }
-END_TEST
 
 /* A replica that asks for votes with an epoch that a guard has just outdated gets none. */
-START_TEST(it_takes_no_new_epoch_unless_it_has_slots)
+TEST(it_takes_no_new_epoch_unless_it_has_slots)
 {
     struct hs_link l = solo_connect(&s, HEIR);
     struct hs_hdr h = solo_hdr(HEIR);
@@ -95,9 +92,8 @@ START_TEST(it_takes_no_new_epoch_unless_it_has_slots)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(s.core->current_epoch, before + 1);
 }
-END_TEST
 
-START_TEST(it_keeps_its_suspicions_from_peers_that_might_count_them)
+TEST(it_keeps_its_suspicions_from_peers_that_might_count_them)
 {
     struct hs_link l = solo_connect(&s, HEIR);
     struct hs_hdr h = solo_hdr(HEIR);
@@ -109,10 +105,9 @@ START_TEST(it_keeps_its_suspicions_from_peers_that_might_count_them)
     solo_plain(&s, l, HS_MSG_PING, &h);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).gossip_n, 1);
 }
-END_TEST
 
 /* Cut off from OWNER alone, it heard the verdict and cannot see that it is over. */
-START_TEST(a_verdict_that_the_voters_took_back_is_a_suspicion_of_its_own)
+TEST(a_verdict_that_the_voters_took_back_is_a_suspicion_of_its_own)
 {
     struct hs_hdr h = solo_hdr(HEIR);
     struct hs_gossip well = {.id = solo_id(OWNER),
@@ -142,20 +137,5 @@ START_TEST(a_verdict_that_the_voters_took_back_is_a_suspicion_of_its_own)
     solo_ping(&s, l, HS_MSG_PING, &h, &well);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).gossip_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/role_watch_only");
-    TCase *tc = tcase_create("a node that only watches");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, no_command_gives_it_slots_or_a_master);
-    tcase_add_test(tc, who_was_a_replica_starts_as_a_master_in_a_shard_of_its_own);
-    tcase_add_test(tc, it_follows_nobody_who_takes_its_place);
-    tcase_add_test(tc, it_takes_no_new_epoch_unless_it_has_slots);
-    tcase_add_test(tc, it_keeps_its_suspicions_from_peers_that_might_count_them);
-    tcase_add_test(tc, a_verdict_that_the_voters_took_back_is_a_suspicion_of_its_own);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

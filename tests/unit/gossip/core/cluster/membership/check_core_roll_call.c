@@ -57,7 +57,7 @@ static bool is_withheld(uint16_t node)
     return is_listed(node) && core_is_withheld(s.core, node);
 }
 
-START_TEST(answers_about_strangers_and_heard_members_are_ignored)
+TEST(answers_about_strangers_and_heard_members_are_ignored)
 {
     start(solo_topo(3));
     answer_arrives(STRANGER, HS_ROLL_LISTED);
@@ -65,9 +65,8 @@ START_TEST(answers_about_strangers_and_heard_members_are_ignored)
     ck_assert(!is_listed(STRANGER));
     ck_assert_uint_eq(cold_of(s.core, PEER)->standing, STANDING_HEARD);
 }
-END_TEST
 
-START_TEST(the_next_round_asks_only_about_the_members_that_are_left)
+TEST(the_next_round_asks_only_about_the_members_that_are_left)
 {
     struct hs_node_id first;
 
@@ -78,9 +77,8 @@ START_TEST(the_next_round_asks_only_about_the_members_that_are_left)
     ck_assert_uint_eq(asked_within(3000, &first), 1);
     ck_assert_mem_eq(first.hex, solo_id(3).hex, HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(the_own_master_stays_although_no_peer_knows_it)
+TEST(the_own_master_stays_although_no_peer_knows_it)
 {
     struct hs_topo *boot = solo_topo(3);
 
@@ -91,7 +89,6 @@ START_TEST(the_own_master_stays_although_no_peer_knows_it)
     first_round_ends();
     ck_assert(is_withheld(SAVED));
 }
-END_TEST
 
 static const struct {
     uint32_t nodes_n;
@@ -99,7 +96,7 @@ static const struct {
     bool is_listed;
 } rounds[] = {{3, HS_ROLL_SAVED, true}, {3, HS_ROLL_UNKNOWN, false}, {4, HS_ROLL_SAVED, false}};
 
-START_TEST(a_member_in_the_peers_files_is_listed_if_nobody_objects_and_most_were_heard)
+TEST(a_member_in_the_peers_files_is_listed_if_nobody_objects_and_most_were_heard, .loops = 3)
 {
     start(solo_topo(rounds[_i].nodes_n));
     answer_arrives(SAVED, HS_ROLL_SAVED);
@@ -108,9 +105,8 @@ START_TEST(a_member_in_the_peers_files_is_listed_if_nobody_objects_and_most_were
     ck_assert(is_listed(SAVED));
     ck_assert_int_eq(is_withheld(SAVED), !rounds[_i].is_listed);
 }
-END_TEST
 
-START_TEST(a_question_names_a_limited_number_of_members)
+TEST(a_question_names_a_limited_number_of_members)
 {
     struct hs_node_id first;
 
@@ -118,9 +114,8 @@ START_TEST(a_question_names_a_limited_number_of_members)
     start(solo_topo(HS_ROLL_IDS_MAX + 5));
     ck_assert_uint_eq(asked_within(FIRST_ROUND_MS, &first), HS_ROLL_IDS_MAX);
 }
-END_TEST
 
-START_TEST(the_first_slot_ends_the_withholding_of_saved_members)
+TEST(the_first_slot_ends_the_withholding_of_saved_members)
 {
     start(solo_topo(4));
     forget_node(SAVED);
@@ -130,9 +125,8 @@ START_TEST(the_first_slot_ends_the_withholding_of_saved_members)
                                      .slots.ranges_n = 1});
     ck_assert(!is_withheld(3));
 }
-END_TEST
 
-START_TEST(a_member_that_is_first_gossiped_as_suspect_counts_as_unheard)
+TEST(a_member_that_is_first_gossiped_as_suspect_counts_as_unheard)
 {
     struct hs_gossip entry = {.id = solo_id(SAVED),
                               .ip = "127.0.0.1",
@@ -145,22 +139,5 @@ START_TEST(a_member_that_is_first_gossiped_as_suspect_counts_as_unheard)
     solo_ping(&s, peers[PEER].in, HS_MSG_PING, &h, &entry);
     ck_assert_uint_eq(cold_of(s.core, SAVED)->standing, STANDING_UNHEARD);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_roll_call");
-    TCase *tc = tcase_create("roll_call");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, answers_about_strangers_and_heard_members_are_ignored);
-    tcase_add_test(tc, the_next_round_asks_only_about_the_members_that_are_left);
-    tcase_add_test(tc, the_own_master_stays_although_no_peer_knows_it);
-    tcase_add_loop_test(
-        tc, a_member_in_the_peers_files_is_listed_if_nobody_objects_and_most_were_heard, 0, 3);
-    tcase_add_test(tc, a_question_names_a_limited_number_of_members);
-    tcase_add_test(tc, the_first_slot_ends_the_withholding_of_saved_members);
-    tcase_add_test(tc, a_member_that_is_first_gossiped_as_suspect_counts_as_unheard);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -73,7 +73,7 @@ static int promoted_replicas_of(int master)
     return is_voter(core(master + MASTERS), SELF) + is_voter(core(master + 2 * MASTERS), SELF);
 }
 
-START_TEST(a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions)
+TEST(a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions)
 {
     uint64_t written = total(COUNT_mesh_records_written), version = core(0)->version;
 
@@ -91,9 +91,8 @@ START_TEST(a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions)
         ck_assert_uint_eq(core(i)->mesh.hash, core(0)->mesh.hash);
     }
 }
-END_TEST
 
-START_TEST(a_crashed_master_is_replaced_before_the_node_timeout_and_returns_as_a_replica)
+TEST(a_crashed_master_is_replaced_before_the_node_timeout_and_returns_as_a_replica)
 {
     world_kill(&w, 1);
     world_run(&w, T / 2);
@@ -106,9 +105,8 @@ START_TEST(a_crashed_master_is_replaced_before_the_node_timeout_and_returns_as_a
     ck_assert(has_flag(core(1), SELF, HS_NODE_SLAVE));
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_silent_master_fails_after_the_node_timeout_and_knows_that_it_is_cut_off)
+TEST(a_silent_master_fails_after_the_node_timeout_and_knows_that_it_is_cut_off)
 {
     w.node[2].deaf = true;
     world_run(&w, T);
@@ -123,9 +121,8 @@ START_TEST(a_silent_master_fails_after_the_node_timeout_and_knows_that_it_is_cut
     ck_assert(world_agrees(&w));
     ck_assert_uint_eq(core(2)->counters[COUNT_fail], 0);
 }
-END_TEST
 
-START_TEST(a_restart_within_the_restart_timeout_is_no_failure)
+TEST(a_restart_within_the_restart_timeout_is_no_failure)
 {
     world_kill(&w, 3);
     world_run(&w, 150);
@@ -134,9 +131,8 @@ START_TEST(a_restart_within_the_restart_timeout_is_no_failure)
     ck_assert_uint_eq(total(COUNT_fail), 0);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_node_whose_clock_went_back_outbids_its_old_record)
+TEST(a_node_whose_clock_went_back_outbids_its_old_record)
 {
     uint64_t version = core(5)->mesh.entries[SELF].version;
 
@@ -148,9 +144,8 @@ START_TEST(a_node_whose_clock_went_back_outbids_its_old_record)
     ck_assert_uint_gt(core(5)->mesh.entries[SELF].version, version);
     ck_assert_int_eq(flagged_by(5, HS_NODE_FAIL | HS_NODE_PFAIL), 0);
 }
-END_TEST
 
-START_TEST(a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame)
+TEST(a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame)
 {
     world_kill(&w, 6);
     w.mesh_nodes = 0;
@@ -178,9 +173,8 @@ START_TEST(a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame)
     for (int i = 0; i < N; i++)
         ck_assert_uint_eq(core(i)->mesh.overlay_n, N - 1);
 }
-END_TEST
 
-START_TEST(a_forgotten_node_stays_out_after_its_ban_until_it_is_met_again)
+TEST(a_forgotten_node_stays_out_after_its_ban_until_it_is_met_again)
 {
     world_command(&w, 0, (struct hs_cmd){.type = HS_CMD_FORGET, .id = core(7)->hot[SELF].id});
     world_run(&w, 70000);
@@ -191,9 +185,8 @@ START_TEST(a_forgotten_node_stays_out_after_its_ban_until_it_is_met_again)
     for (int i = 0; i < N; i++)
         ck_assert_uint_eq(core(i)->nodes_n, N);
 }
-END_TEST
 
-START_TEST(a_reset_node_is_not_failed_and_can_join_again)
+TEST(a_reset_node_is_not_failed_and_can_join_again)
 {
     world_command(&w, 8, (struct hs_cmd){.type = HS_CMD_RESET});
     ck_assert(!core(8)->mesh.is_sparse);
@@ -206,9 +199,8 @@ START_TEST(a_reset_node_is_not_failed_and_can_join_again)
     ck_assert_uint_eq(core(8)->mesh.overlay_n, N - 1);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_manual_failover_swaps_the_roles)
+TEST(a_manual_failover_swaps_the_roles)
 {
     world_command(&w, 4, (struct hs_cmd){.type = HS_CMD_FAILOVER});
     ck_assert_int_eq(w.node[4].err, HS_CMD_OK);
@@ -216,9 +208,8 @@ START_TEST(a_manual_failover_swaps_the_roles)
     ck_assert(is_voter(core(4), SELF));
     ck_assert_int_eq(flagged_by(0, HS_NODE_SLAVE), N - 1);
 }
-END_TEST
 
-START_TEST(a_publish_is_delivered_once_on_every_other_node)
+TEST(a_publish_is_delivered_once_on_every_other_node)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
     struct hs_publish two[] = {p, p};
@@ -228,10 +219,9 @@ START_TEST(a_publish_is_delivered_once_on_every_other_node)
     for (int i = 0; i < N; i++)
         ck_assert_uint_eq(core(i)->received[HS_MSG_PUBLISH], i == 9 ? 0 : 2);
 }
-END_TEST
 
 /* The ring neighbours read the new record on a link of their own, and relay the address. */
-START_TEST(a_new_announced_port_reaches_every_node)
+TEST(a_new_announced_port_reaches_every_node)
 {
     struct hs_core_conf conf = core(5)->conf;
     uint64_t dials = total(COUNT_dials);
@@ -247,10 +237,9 @@ START_TEST(a_new_announced_port_reaches_every_node)
     }
     ck_assert_uint_eq(total(COUNT_dials), dials);
 }
-END_TEST
 
 /* The better replica's save is slower than the second by which the other replica waits. */
-START_TEST(a_slow_best_replica_keeps_its_turn)
+TEST(a_slow_best_replica_keeps_its_turn)
 {
     int first = 1 + MASTERS, second = 1 + 2 * MASTERS;
     int best = memcmp(ids[first].hex, ids[second].hex, HS_ID_LEN) < 0 ? first : second;
@@ -265,9 +254,8 @@ START_TEST(a_slow_best_replica_keeps_its_turn)
     world_run(&w, 2 * T);
     ck_assert(is_voter(other, SELF));
 }
-END_TEST
 
-START_TEST(every_node_knows_when_a_crashed_member_went_down)
+TEST(every_node_knows_when_a_crashed_member_went_down)
 {
     world_run(&w, 20000);
     int64_t killed_at = core(0)->now.mono.ms;
@@ -280,9 +268,8 @@ START_TEST(every_node_knows_when_a_crashed_member_went_down)
         ck_assert_int_le(down_at, killed_at + T / 4);
     }
 }
-END_TEST
 
-START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
+TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
     struct hs_cmd publish = {.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1};
@@ -302,10 +289,9 @@ START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
     for (int i = 0; i < N; i++)
         ck_assert_uint_eq(core(i)->received[HS_MSG_PUBLISH], i == 9 ? 0 : 21);
 }
-END_TEST
 
 /* In a sparse mesh, and in a full mesh. */
-START_TEST(a_promoted_replica_with_its_old_nodes_conf_resumes_as_master)
+TEST(a_promoted_replica_with_its_old_nodes_conf_resumes_as_master, .loops = 2)
 {
     w.mesh_nodes = _i == 0 ? 4 : 0;
     for (int i = 0; i < N; i++)
@@ -326,9 +312,8 @@ START_TEST(a_promoted_replica_with_its_old_nodes_conf_resumes_as_master)
     ck_assert_uint_eq(cold_of(core(4), SELF)->slots_n, SHARE);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(a_lost_election_does_not_delay_the_election_after_a_new_verdict)
+TEST(a_lost_election_does_not_delay_the_election_after_a_new_verdict)
 {
     for (int i = 1 + MASTERS; i < N; i += MASTERS)
         core(i)->election = (struct election){.phase = ELECTION_LOST, .at = core(i)->now.mono.ms};
@@ -336,9 +321,8 @@ START_TEST(a_lost_election_does_not_delay_the_election_after_a_new_verdict)
     world_run(&w, T);
     ck_assert_int_eq(promoted_replicas_of(1), 1);
 }
-END_TEST
 
-START_TEST(a_node_does_not_poll_while_a_shard_has_no_master)
+TEST(a_node_does_not_poll_while_a_shard_has_no_master)
 {
     int64_t longest_ms = 0;
 
@@ -350,33 +334,5 @@ START_TEST(a_node_does_not_poll_while_a_shard_has_no_master)
         longest_ms = later(longest_ms, hs_core_next_tick(core(0)).ms - core(0)->now.mono.ms);
     ck_assert_int_gt(longest_ms, TICK_MS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/mesh");
-    TCase *tc = tcase_create("mesh");
-
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions);
-    tcase_add_test(tc,
-                   a_crashed_master_is_replaced_before_the_node_timeout_and_returns_as_a_replica);
-    tcase_add_test(tc, a_silent_master_fails_after_the_node_timeout_and_knows_that_it_is_cut_off);
-    tcase_add_test(tc, a_restart_within_the_restart_timeout_is_no_failure);
-    tcase_add_test(tc, a_node_whose_clock_went_back_outbids_its_old_record);
-    tcase_add_test(tc, a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame);
-    tcase_add_test(tc, a_forgotten_node_stays_out_after_its_ban_until_it_is_met_again);
-    tcase_add_test(tc, a_reset_node_is_not_failed_and_can_join_again);
-    tcase_add_test(tc, a_manual_failover_swaps_the_roles);
-    tcase_add_test(tc, a_publish_is_delivered_once_on_every_other_node);
-    tcase_add_test(tc, a_new_announced_port_reaches_every_node);
-    tcase_add_test(tc, a_slow_best_replica_keeps_its_turn);
-    tcase_add_test(tc, every_node_knows_when_a_crashed_member_went_down);
-    tcase_add_test(tc, messages_are_delivered_after_a_restart_with_the_clock_set_back);
-    tcase_add_loop_test(tc, a_promoted_replica_with_its_old_nodes_conf_resumes_as_master, 0, 2);
-    tcase_add_test(tc, a_lost_election_does_not_delay_the_election_after_a_new_verdict);
-    tcase_add_test(tc, a_node_does_not_poll_while_a_shard_has_no_master);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 60);

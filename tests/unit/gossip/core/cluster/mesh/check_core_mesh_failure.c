@@ -32,7 +32,7 @@ static const struct {
     {HS_MESH_GONE, 500, 1000},
 };
 
-START_TEST(a_slow_voter_waits_longer_before_it_probes_a_silent_member)
+TEST(a_slow_voter_waits_longer_before_it_probes_a_silent_member, .loops = ROWS(probes))
 {
     struct review r = {.next_at = NEVER, .probes_max = 1};
 
@@ -43,9 +43,8 @@ START_TEST(a_slow_voter_waits_longer_before_it_probes_a_silent_member)
     s.core->now.mono.ms++;
     ck_assert(core_mesh_judge(s.core, MEMBER, &r));
 }
-END_TEST
 
-START_TEST(an_overload_delays_suspicions_until_it_is_forgotten)
+TEST(an_overload_delays_suspicions_until_it_is_forgotten)
 {
     struct hs_core *c = s.core;
     int64_t now = c->now.mono.ms + 2 * (int64_t)T;
@@ -61,7 +60,6 @@ START_TEST(an_overload_delays_suspicions_until_it_is_forgotten)
         core_lag_decay(c);
     ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT);
 }
-END_TEST
 
 static const struct {
     enum hs_mesh_status status;
@@ -73,7 +71,7 @@ static const struct {
     {HS_MESH_GONE, 500, 8, 20},
 };
 
-START_TEST(an_overloaded_voter_waits_for_few_silent_members_at_a_time)
+TEST(an_overloaded_voter_waits_for_few_silent_members_at_a_time, .loops = ROWS(bursts))
 {
     struct review r = {.next_at = NEVER, .probes_max = 128, .waiting_n = bursts[_i].waiting_n};
     uint32_t begun_n = 0;
@@ -88,9 +86,8 @@ START_TEST(an_overloaded_voter_waits_for_few_silent_members_at_a_time)
     ck_assert_uint_eq(s.core->counters[COUNT_pings_delayed], 20 - begun_n);
     ck_assert(begun_n == 20 || r.next_at != NEVER);
 }
-END_TEST
 
-START_TEST(news_waits_only_on_a_node_with_late_timers)
+TEST(news_waits_only_on_a_node_with_late_timers, .loops = 2)
 {
     struct hs_core *c = s.core;
 
@@ -102,20 +99,5 @@ START_TEST(news_waits_only_on_a_node_with_late_timers)
     core_record_write(c);
     ck_assert_int_le(c->mesh.urgent.at, c->now.mono.ms); /* its own record does not wait */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/mesh_failure");
-    TCase *tc = tcase_create("lag");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, a_slow_voter_waits_longer_before_it_probes_a_silent_member, 0,
-                        sizeof(probes) / sizeof(probes[0]));
-    tcase_add_test(tc, an_overload_delays_suspicions_until_it_is_forgotten);
-    tcase_add_loop_test(tc, an_overloaded_voter_waits_for_few_silent_members_at_a_time, 0,
-                        sizeof(bursts) / sizeof(bursts[0]));
-    tcase_add_loop_test(tc, news_waits_only_on_a_node_with_late_timers, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -31,7 +31,7 @@ static void member_leaves(void)
     life_arrives(life);
 }
 
-START_TEST(a_member_that_leaves_is_failed_without_reports_until_it_returns)
+TEST(a_member_that_leaves_is_failed_without_reports_until_it_returns)
 {
     member_leaves();
     ck_assert_uint_eq(notes_of(HS_NOTE_MEMBER_LEFT), 1);
@@ -40,9 +40,8 @@ START_TEST(a_member_that_leaves_is_failed_without_reports_until_it_returns)
     life_arrives(running);
     ck_assert(!shown(MEMBER)->has_left && !has_flag(s.core, MEMBER, HS_NODE_FAIL));
 }
-END_TEST
 
-START_TEST(a_member_that_has_left_is_not_dialled)
+TEST(a_member_that_has_left_is_not_dialled)
 {
     member_leaves();
     for (int ms = 0; ms < T; ms += TICK_MS) {
@@ -50,16 +49,14 @@ START_TEST(a_member_that_has_left_is_not_dialled)
         ck_assert_uint_ne(s.core->mesh.healed, MEMBER);
     }
 }
-END_TEST
 
-START_TEST(a_member_that_does_not_expire_cannot_leave)
+TEST(a_member_that_does_not_expire_cannot_leave)
 {
     life_arrives((struct hs_life_ext){.process = PROCESS, .cluster_name = 1, .has_left = true});
     ck_assert(!shown(MEMBER)->has_left && !has_flag(s.core, MEMBER, HS_NODE_FAIL));
 }
-END_TEST
 
-START_TEST(only_a_new_process_clears_a_failed_probe)
+TEST(only_a_new_process_clears_a_failed_probe, .loops = 2)
 {
     struct hs_life_ext life = running;
     bool has_restarted = _i == 1;
@@ -72,9 +69,8 @@ START_TEST(only_a_new_process_clears_a_failed_probe)
     life_arrives(life);
     ck_assert_int_eq(has_flag(s.core, MEMBER, HS_NODE_PFAIL), !has_restarted);
 }
-END_TEST
 
-START_TEST(only_a_new_process_drops_the_reports_and_restarts_a_running_probe)
+TEST(only_a_new_process_drops_the_reports_and_restarts_a_running_probe, .loops = 2)
 {
     const uint8_t reporters = 1 << PEER;
     struct hs_life_ext life = running;
@@ -94,9 +90,8 @@ START_TEST(only_a_new_process_drops_the_reports_and_restarts_a_running_probe)
     ck_assert_int_eq(s.core->hot[MEMBER].ping_sent, has_restarted ? s.now.mono.ms : probed_at);
     ck_assert_uint_eq(core_tally_size(s.core, MEMBER), has_restarted ? 0 : 1);
 }
-END_TEST
 
-START_TEST(two_records_with_one_version_make_the_member_suspect)
+TEST(two_records_with_one_version_make_the_member_suspect)
 {
     struct hs_life_ext clone = running;
 
@@ -105,7 +100,6 @@ START_TEST(two_records_with_one_version_make_the_member_suspect)
     life_arrives(clone);
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].status, HS_MESH_SUSPECT);
 }
-END_TEST
 
 static struct hs_link process_greets(struct hs_link l, uint16_t type, uint32_t process)
 {
@@ -115,7 +109,7 @@ static struct hs_link process_greets(struct hs_link l, uint16_t type, uint32_t p
     return l;
 }
 
-START_TEST(updates_move_to_a_second_link_only_if_another_process_has_opened_it)
+TEST(updates_move_to_a_second_link_only_if_another_process_has_opened_it, .loops = 2)
 {
     bool is_clone = _i == 1;
 
@@ -124,23 +118,5 @@ START_TEST(updates_move_to_a_second_link_only_if_another_process_has_opened_it)
     struct hs_link second = process_greets(connects(MEMBER), HS_MSG_PING, PROCESS + is_clone);
     ck_assert_uint_eq(core_neighbour_of(s.core, MEMBER)->link.ix, is_clone ? second.ix : first.ix);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_mesh_life");
-    TCase *tc = tcase_create("mesh_life");
-
-    tcase_add_checked_fixture(tc, start, stop);
-    tcase_add_test(tc, a_member_that_leaves_is_failed_without_reports_until_it_returns);
-    tcase_add_test(tc, a_member_that_has_left_is_not_dialled);
-    tcase_add_test(tc, a_member_that_does_not_expire_cannot_leave);
-    tcase_add_loop_test(tc, only_a_new_process_clears_a_failed_probe, 0, 2);
-    tcase_add_loop_test(tc, only_a_new_process_drops_the_reports_and_restarts_a_running_probe, 0,
-                        2);
-    tcase_add_test(tc, two_records_with_one_version_make_the_member_suspect);
-    tcase_add_loop_test(tc, updates_move_to_a_second_link_only_if_another_process_has_opened_it, 0,
-                        2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = start, .teardown = stop);

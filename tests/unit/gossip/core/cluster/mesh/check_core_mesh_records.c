@@ -9,7 +9,7 @@ static void start(void)
     start_sparse(three_voters_among(4));
 }
 
-START_TEST(a_replica_is_attached_once_its_masters_record_arrives)
+TEST(a_replica_is_attached_once_its_masters_record_arrives)
 {
     start();
     add_record_with(as_replica(header_of(MEMBER), LATE), VERSION,
@@ -21,9 +21,8 @@ START_TEST(a_replica_is_attached_once_its_masters_record_arrives)
     pass_ms(500);
     ck_assert_uint_eq(cold_of(s.core, MEMBER)->master, LATE);
 }
-END_TEST
 
-START_TEST(a_record_with_an_impossible_epoch_never_wins_a_slot)
+TEST(a_record_with_an_impossible_epoch_never_wins_a_slot)
 {
     start();
     relays_record(claim_of(MEMBER, EPOCH_MAX + 1, 100, 100), VERSION);
@@ -31,9 +30,8 @@ START_TEST(a_record_with_an_impossible_epoch_never_wins_a_slot)
     ck_assert_uint_eq(s.core->counters[COUNT_epochs_refused], 1);
     ck_assert_uint_eq(s.core->slots.owner[100], NIL16);
 }
-END_TEST
 
-START_TEST(a_master_without_slots_can_become_a_replica_with_a_lower_epoch)
+TEST(a_master_without_slots_can_become_a_replica_with_a_lower_epoch)
 {
     struct hs_hdr h = header_of(MEMBER);
 
@@ -43,9 +41,8 @@ START_TEST(a_master_without_slots_can_become_a_replica_with_a_lower_epoch)
     relays_record(as_replica(header_of(MEMBER), VOTER), VERSION + 2);
     ck_assert_uint_eq(cold_of(s.core, MEMBER)->master, VOTER);
 }
-END_TEST
 
-START_TEST(a_record_without_slots_abandons_the_members_slots)
+TEST(a_record_without_slots_abandons_the_members_slots)
 {
     struct hs_hdr h = header_of(VOTER);
 
@@ -55,9 +52,8 @@ START_TEST(a_record_without_slots_abandons_the_members_slots)
     relays_record(claim_of(MEMBER, 0, VOTER, VOTER), VERSION); /* the lowest epoch suffices */
     ck_assert_uint_eq(s.core->slots.owner[VOTER], MEMBER);
 }
-END_TEST
 
-START_TEST(the_promoted_replica_of_an_empty_shard_is_followed_only_if_it_behaves_like_valkey)
+TEST(the_promoted_replica_of_an_empty_shard_is_followed_only_if_it_behaves_like_valkey, .loops = 2)
 {
     struct hs_topo *boot = three_voters_among(5);
     struct hs_hdr promoted = header_of(LATE);
@@ -75,18 +71,16 @@ START_TEST(the_promoted_replica_of_an_empty_shard_is_followed_only_if_it_behaves
     relays_record(promoted, VERSION);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, is_valkey ? LATE : MEMBER);
 }
-END_TEST
 
-START_TEST(a_record_cannot_make_this_node_forget_a_member)
+TEST(a_record_cannot_make_this_node_forget_a_member)
 {
     start();
     extend(hs_wire_put_ext_forgotten(next_extension(), &s.core->hot[VOTER].id, 60));
     relays_record(header_of(MEMBER), VERSION);
     ck_assert(is_listed(VOTER));
 }
-END_TEST
 
-START_TEST(a_member_that_was_forgotten_without_a_record_may_return_after_the_ban)
+TEST(a_member_that_was_forgotten_without_a_record_may_return_after_the_ban)
 {
     s.conf.blacklist_ttl_s = 1;
     start();
@@ -97,7 +91,6 @@ START_TEST(a_member_that_was_forgotten_without_a_record_may_return_after_the_ban
     relays_record(header_of(MEMBER), VERSION);
     ck_assert(is_listed(MEMBER));
 }
-END_TEST
 
 /* Lets time pass, and counts the items of a type that the core sends to its neighbour. */
 static uint32_t items_within(int64_t ms, uint16_t type)
@@ -120,7 +113,7 @@ static uint32_t items_within(int64_t ms, uint16_t type)
     return n;
 }
 
-START_TEST(an_expired_ban_is_not_passed_on)
+TEST(an_expired_ban_is_not_passed_on)
 {
     s.conf.blacklist_ttl_s = 2;
     start();
@@ -130,9 +123,8 @@ START_TEST(an_expired_ban_is_not_passed_on)
     forget_node(VOTER);
     ck_assert_uint_eq(items_within(1000, HS_ITEM_FORGET), 1);
 }
-END_TEST
 
-START_TEST(a_table_larger_than_one_flush_reaches_the_neighbour_completely)
+TEST(a_table_larger_than_one_flush_reaches_the_neighbour_completely)
 {
     enum { MEMBERS = 700 };
     static const uint8_t empty[HS_MESH_BUCKETS * 4];
@@ -143,9 +135,8 @@ START_TEST(a_table_larger_than_one_flush_reaches_the_neighbour_completely)
     ck_assert_uint_ge(items_within(1000, HS_ITEM_MEMBER), MEMBERS);
     ck_assert_uint_eq(core_neighbour_of(s.core, PEER)->owed_n, 0);
 }
-END_TEST
 
-START_TEST(a_full_arena_keeps_the_old_record_until_another_record_shrinks)
+TEST(a_full_arena_keeps_the_old_record_until_another_record_shrinks)
 {
     enum { MEMBERS = 200 };
     static uint8_t record[HS_RECORD_MAX];
@@ -165,9 +156,8 @@ START_TEST(a_full_arena_keeps_the_old_record_until_another_record_shrinks)
     for (uint16_t moved = 4; moved < ix; moved++)
         ck_assert_uint_eq(core_entry_record(s.core, moved)[HS_RECORD_MAX - 1], moved);
 }
-END_TEST
 
-START_TEST(a_voter_never_reuses_an_epoch_that_its_memory_has_dropped)
+TEST(a_voter_never_reuses_an_epoch_that_its_memory_has_dropped)
 {
     const uint64_t highest = 4 * (uint64_t)VOTED_MAX;
 
@@ -178,18 +168,16 @@ START_TEST(a_voter_never_reuses_an_epoch_that_its_memory_has_dropped)
     ck_assert(!core_mesh_may_vote(s.core, NIL16, highest - 1));
     ck_assert(core_mesh_may_vote(s.core, NIL16, highest + 1));
 }
-END_TEST
 
-START_TEST(a_monitor_never_joins_the_sparse_mesh)
+TEST(a_monitor_never_joins_the_sparse_mesh)
 {
     s.conf.is_monitor = true;
     s.opts.mesh_nodes = 2;
     start_cluster(solo_topo(4));
     ck_assert(!s.core->mesh.is_sparse);
 }
-END_TEST
 
-START_TEST(a_reset_member_without_a_record_becomes_direct_until_it_joins)
+TEST(a_reset_member_without_a_record_becomes_direct_until_it_joins)
 {
     start();
     relays_status(MEMBER, HS_MESH_SUSPECT, 0); /* a voter dials a suspect */
@@ -198,29 +186,5 @@ START_TEST(a_reset_member_without_a_record_becomes_direct_until_it_joins)
     ck_assert(!is_overlay(s.core, MEMBER));
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].version, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_mesh_records");
-    TCase *tc = tcase_create("mesh_records");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, a_replica_is_attached_once_its_masters_record_arrives);
-    tcase_add_test(tc, a_record_with_an_impossible_epoch_never_wins_a_slot);
-    tcase_add_test(tc, a_master_without_slots_can_become_a_replica_with_a_lower_epoch);
-    tcase_add_test(tc, a_record_without_slots_abandons_the_members_slots);
-    tcase_add_loop_test(
-        tc, the_promoted_replica_of_an_empty_shard_is_followed_only_if_it_behaves_like_valkey, 0,
-        2);
-    tcase_add_test(tc, a_record_cannot_make_this_node_forget_a_member);
-    tcase_add_test(tc, a_member_that_was_forgotten_without_a_record_may_return_after_the_ban);
-    tcase_add_test(tc, an_expired_ban_is_not_passed_on);
-    tcase_add_test(tc, a_table_larger_than_one_flush_reaches_the_neighbour_completely);
-    tcase_add_test(tc, a_full_arena_keeps_the_old_record_until_another_record_shrinks);
-    tcase_add_test(tc, a_voter_never_reuses_an_epoch_that_its_memory_has_dropped);
-    tcase_add_test(tc, a_monitor_never_joins_the_sparse_mesh);
-    tcase_add_test(tc, a_reset_member_without_a_record_becomes_direct_until_it_joins);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

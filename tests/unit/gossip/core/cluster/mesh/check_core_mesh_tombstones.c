@@ -21,7 +21,7 @@ static void relays_ban(uint32_t node, uint64_t ttl_s)
     relays_item((struct hs_item){.type = HS_ITEM_FORGET, .id = id_of(node), .number = ttl_s});
 }
 
-START_TEST(a_tombstone_removes_a_member_up_to_its_version)
+TEST(a_tombstone_removes_a_member_up_to_its_version)
 {
     start();
     relays_tombstone(MEMBER, VERSION - 2, false);
@@ -33,18 +33,16 @@ START_TEST(a_tombstone_removes_a_member_up_to_its_version)
     relays_record(header_of(MEMBER), VERSION + 2);
     ck_assert(is_listed(MEMBER));
 }
-END_TEST
 
-START_TEST(a_tombstone_of_an_unknown_member_keeps_out_the_entry_from_a_stale_file)
+TEST(a_tombstone_of_an_unknown_member_keeps_out_the_entry_from_a_stale_file)
 {
     start_sparse(three_voters_among(3));
     relays_tombstone(MEMBER, VERSION, false);
     relays_item((struct hs_item){.type = HS_ITEM_MEMBER, .id = id_of(MEMBER)});
     ck_assert(!is_listed(MEMBER));
 }
-END_TEST
 
-START_TEST(a_member_that_was_just_heard_is_asked_for_a_new_record)
+TEST(a_member_that_was_just_heard_is_asked_for_a_new_record)
 {
     start();
     peers[MEMBER].mesh = HS_MESH_SPARSE;
@@ -53,9 +51,8 @@ START_TEST(a_member_that_was_just_heard_is_asked_for_a_new_record)
     ck_assert(is_listed(MEMBER));
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].status, HS_MESH_SUSPECT);
 }
-END_TEST
 
-START_TEST(a_tombstone_removes_neither_a_direct_member_nor_this_node_nor_its_sender)
+TEST(a_tombstone_removes_neither_a_direct_member_nor_this_node_nor_its_sender)
 {
     start();
     relays_item(
@@ -67,9 +64,8 @@ START_TEST(a_tombstone_removes_neither_a_direct_member_nor_this_node_nor_its_sen
                                  .number = s.core->mesh.entries[SELF].version});
     ck_assert_uint_eq(s.core->nodes_n, 4);
 }
-END_TEST
 
-START_TEST(a_replica_brings_its_lost_master_back_only_if_slots_lack_an_owner)
+TEST(a_replica_brings_its_lost_master_back_only_if_slots_lack_an_owner, .loops = 2)
 {
     struct hs_topo *boot = three_voters_among(4);
     bool lacks_slots = _i == 1;
@@ -83,9 +79,8 @@ START_TEST(a_replica_brings_its_lost_master_back_only_if_slots_lack_an_owner)
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, MEMBER);
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].version, lacks_slots ? VERSION + 1 : 0);
 }
-END_TEST
 
-START_TEST(a_meet_overrides_the_bans_that_began_before_it)
+TEST(a_meet_overrides_the_bans_that_began_before_it)
 {
     start();
     forget_node(MEMBER);
@@ -95,9 +90,8 @@ START_TEST(a_meet_overrides_the_bans_that_began_before_it)
     ck_assert(!core_blacklist_is_lifted(s.core, id_of(MEMBER), BAN_S * 1000 + 1));
     ck_assert_uint_eq(core_ban_left_s(s.core, core_blacklist_find(s.core, id_of(MEMBER))), 0);
 }
-END_TEST
 
-START_TEST(a_meet_long_after_a_ban_does_not_protect_the_member)
+TEST(a_meet_long_after_a_ban_does_not_protect_the_member)
 {
     start();
     forget_node(MEMBER);
@@ -108,9 +102,8 @@ START_TEST(a_meet_long_after_a_ban_does_not_protect_the_member)
     relays_ban(MEMBER, BAN_S - 1);
     ck_assert(!is_listed(MEMBER));
 }
-END_TEST
 
-START_TEST(the_blacklist_holds_as_many_bans_as_the_table_holds_nodes)
+TEST(the_blacklist_holds_as_many_bans_as_the_table_holds_nodes)
 {
     enum { BANS = 700 };
     char hex[HS_ID_LEN + 1];
@@ -135,23 +128,5 @@ START_TEST(the_blacklist_holds_as_many_bans_as_the_table_holds_nodes)
         ck_assert_uint_eq(s.core->blacklist.ping_ix, turn * PING_BANS_MAX % BANS);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_mesh_tombstones");
-    TCase *tc = tcase_create("mesh_tombstones");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_test(tc, a_tombstone_removes_a_member_up_to_its_version);
-    tcase_add_test(tc, a_tombstone_of_an_unknown_member_keeps_out_the_entry_from_a_stale_file);
-    tcase_add_test(tc, a_member_that_was_just_heard_is_asked_for_a_new_record);
-    tcase_add_test(tc, a_tombstone_removes_neither_a_direct_member_nor_this_node_nor_its_sender);
-    tcase_add_loop_test(tc, a_replica_brings_its_lost_master_back_only_if_slots_lack_an_owner, 0,
-                        2);
-    tcase_add_test(tc, a_meet_overrides_the_bans_that_began_before_it);
-    tcase_add_test(tc, a_meet_long_after_a_ban_does_not_protect_the_member);
-    tcase_add_test(tc, the_blacklist_holds_as_many_bans_as_the_table_holds_nodes);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -33,7 +33,7 @@ static void fail_message_arrives(void)
     solo_frame(&s, peers[PEER].in, hs_wire_build_fail(s.frame, &s.core->hot[MEMBER].id));
 }
 
-START_TEST(an_old_verdict_spares_a_direct_member_with_a_working_link)
+TEST(an_old_verdict_spares_a_direct_member_with_a_working_link, .loops = 2)
 {
     bool is_linked = _i == 1;
 
@@ -43,9 +43,8 @@ START_TEST(an_old_verdict_spares_a_direct_member_with_a_working_link)
     pass_ms(REFUTATION_MS);
     ck_assert_int_eq(is_failed(), !is_linked);
 }
-END_TEST
 
-START_TEST(an_old_verdict_applies_once_the_linked_direct_member_is_silent)
+TEST(an_old_verdict_applies_once_the_linked_direct_member_is_silent)
 {
     start_with_direct_member(false);
     is_dialled(MEMBER);
@@ -55,9 +54,8 @@ START_TEST(an_old_verdict_applies_once_the_linked_direct_member_is_silent)
     pass_ms(2000);
     ck_assert(is_failed());
 }
-END_TEST
 
-START_TEST(a_fail_message_replaces_a_pending_old_verdict)
+TEST(a_fail_message_replaces_a_pending_old_verdict)
 {
     start();
     relays_status(MEMBER, HS_MESH_FAIL, OLD_MS);
@@ -66,9 +64,8 @@ START_TEST(a_fail_message_replaces_a_pending_old_verdict)
     ck_assert(is_failed());
     ck_assert_uint_eq(s.core->counters[COUNT_fail], 1);
 }
-END_TEST
 
-START_TEST(an_old_verdict_outlives_the_removal_of_its_judge)
+TEST(an_old_verdict_outlives_the_removal_of_its_judge)
 {
     start();
     relays_item((struct hs_item){.type = HS_ITEM_STATUS,
@@ -81,7 +78,6 @@ START_TEST(an_old_verdict_outlives_the_removal_of_its_judge)
     pass_ms(REFUTATION_MS);
     ck_assert(is_failed());
 }
-END_TEST
 
 static void start_with_failed_voter(void)
 {
@@ -92,16 +88,15 @@ static void start_with_failed_voter(void)
     relays_record(claim_of(VOTER, 3, VOTER, VOTER), VERSION);
 }
 
-START_TEST(a_verdict_on_a_node_that_has_the_flag_already_is_no_new_failure)
+TEST(a_verdict_on_a_node_that_has_the_flag_already_is_no_new_failure)
 {
     start_with_failed_voter();
     relays_status(VOTER, HS_MESH_FAIL, 0);
     ck_assert_uint_eq(s.core->mesh.entries[VOTER].status, HS_MESH_FAIL);
     ck_assert_uint_eq(notes_of(HS_NOTE_FAIL), 0);
 }
-END_TEST
 
-START_TEST(a_suspect_that_still_has_the_fail_flag_gets_the_verdict_after_the_node_timeout)
+TEST(a_suspect_that_still_has_the_fail_flag_gets_the_verdict_after_the_node_timeout)
 {
     start_with_failed_voter();
     relays_status(VOTER, HS_MESH_SUSPECT, 0);
@@ -110,9 +105,8 @@ START_TEST(a_suspect_that_still_has_the_fail_flag_gets_the_verdict_after_the_nod
     pass_ms(2000);
     ck_assert_uint_eq(s.core->mesh.entries[VOTER].status, HS_MESH_FAIL);
 }
-END_TEST
 
-START_TEST(a_suspicion_about_a_direct_member_causes_no_probe)
+TEST(a_suspicion_about_a_direct_member_causes_no_probe)
 {
     start_with_direct_member(true);
     relays_status(MEMBER, HS_MESH_SUSPECT, 0);
@@ -120,9 +114,8 @@ START_TEST(a_suspicion_about_a_direct_member_causes_no_probe)
     s.core->now.mono.ms += T;
     ck_assert(!core_mesh_judge(s.core, MEMBER, &r));
 }
-END_TEST
 
-START_TEST(a_refused_connection_marks_a_member_as_gone_only_with_a_restart_timeout)
+TEST(a_refused_connection_marks_a_member_as_gone_only_with_a_restart_timeout, .loops = 2)
 {
     s.conf.restart_timeout_ms = _i == 0 ? 0 : 1000;
     start();
@@ -136,9 +129,8 @@ START_TEST(a_refused_connection_marks_a_member_as_gone_only_with_a_restart_timeo
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].status,
                       _i == 0 ? HS_MESH_SUSPECT : HS_MESH_GONE);
 }
-END_TEST
 
-START_TEST(without_a_restart_timeout_a_gone_member_gets_the_ordinary_time_to_refute)
+TEST(without_a_restart_timeout_a_gone_member_gets_the_ordinary_time_to_refute)
 {
     struct review r = {.next_at = NEVER, .probes_max = 1};
     uint16_t member = MEMBER;
@@ -152,7 +144,6 @@ START_TEST(without_a_restart_timeout_a_gone_member_gets_the_ordinary_time_to_ref
     s.core->now.mono.ms++;
     ck_assert(core_mesh_judge(s.core, member, &r));
 }
-END_TEST
 
 static void reports_arrive(uint16_t about, enum hs_tally_form form, const void *set, uint32_t len)
 {
@@ -169,15 +160,14 @@ static const struct {
     uint32_t len, reports_n;
 } bitmaps[] = {{{1 << VOTER}, 1, 1}, {{1 << VOTER}, 2, 0}, {{1 << VOTER | 1 << NODES}, 1, 0}};
 
-START_TEST(a_bitmap_that_does_not_fit_the_member_list_adds_no_report)
+TEST(a_bitmap_that_does_not_fit_the_member_list_adds_no_report, .loops = 3)
 {
     start();
     reports_arrive(MEMBER, HS_TALLY_BITMAP, bitmaps[_i].bits, bitmaps[_i].len);
     ck_assert_uint_eq(core_tally_size(s.core, MEMBER), bitmaps[_i].reports_n);
 }
-END_TEST
 
-START_TEST(strangers_and_handshakes_neither_report_nor_are_reported)
+TEST(strangers_and_handshakes_neither_report_nor_are_reported)
 {
     struct hs_accuser accusers[2];
 
@@ -191,7 +181,6 @@ START_TEST(strangers_and_handshakes_neither_report_nor_are_reported)
     reports_arrive(placeholder, HS_TALLY_IDS, ids, sizeof(ids));
     ck_assert_uint_eq(core_tally_size(s.core, placeholder), 0);
 }
-END_TEST
 
 static void gossips_suspect(uint16_t by, uint16_t suspect)
 {
@@ -205,7 +194,7 @@ static void gossips_suspect(uint16_t by, uint16_t suspect)
     solo_ping(&s, connects(by), HS_MSG_PING, &h, &entry);
 }
 
-START_TEST(a_voter_counts_once_whether_it_reports_by_gossip_or_in_the_tally)
+TEST(a_voter_counts_once_whether_it_reports_by_gossip_or_in_the_tally)
 {
     const uint8_t both = 1 << PEER | 1 << VOTER;
 
@@ -216,9 +205,8 @@ START_TEST(a_voter_counts_once_whether_it_reports_by_gossip_or_in_the_tally)
     gossips_suspect(PEER, JUDGE); /* a report about another node hides nothing */
     ck_assert_uint_eq(core_reports_n(s.core, MEMBER), 2);
 }
-END_TEST
 
-START_TEST(accusers_are_not_listed_long_after_their_reports)
+TEST(accusers_are_not_listed_long_after_their_reports)
 {
     struct hs_accuser accuser;
 
@@ -229,29 +217,5 @@ START_TEST(accusers_are_not_listed_long_after_their_reports)
     now.mono.ms += 255 * (int64_t)core_span_ms(s.core); /* the one-byte stamps have wrapped */
     ck_assert_uint_eq(hs_core_accusers(s.core, &s.core->hot[MEMBER].id, now, &accuser, 1), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_mesh_verdicts");
-    TCase *tc = tcase_create("mesh_verdicts");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_loop_test(tc, an_old_verdict_spares_a_direct_member_with_a_working_link, 0, 2);
-    tcase_add_test(tc, an_old_verdict_applies_once_the_linked_direct_member_is_silent);
-    tcase_add_test(tc, a_fail_message_replaces_a_pending_old_verdict);
-    tcase_add_test(tc, an_old_verdict_outlives_the_removal_of_its_judge);
-    tcase_add_test(tc, a_verdict_on_a_node_that_has_the_flag_already_is_no_new_failure);
-    tcase_add_test(tc,
-                   a_suspect_that_still_has_the_fail_flag_gets_the_verdict_after_the_node_timeout);
-    tcase_add_test(tc, a_suspicion_about_a_direct_member_causes_no_probe);
-    tcase_add_loop_test(tc, a_refused_connection_marks_a_member_as_gone_only_with_a_restart_timeout,
-                        0, 2);
-    tcase_add_test(tc, without_a_restart_timeout_a_gone_member_gets_the_ordinary_time_to_refute);
-    tcase_add_loop_test(tc, a_bitmap_that_does_not_fit_the_member_list_adds_no_report, 0, 3);
-    tcase_add_test(tc, strangers_and_handshakes_neither_report_nor_are_reported);
-    tcase_add_test(tc, a_voter_counts_once_whether_it_reports_by_gossip_or_in_the_tally);
-    tcase_add_test(tc, accusers_are_not_listed_long_after_their_reports);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -81,7 +81,7 @@ static const char *text_of(const struct hs_view *v, enum hs_ext_type type)
     return text;
 }
 
-START_TEST(an_epoch_that_was_heard_is_told_on)
+TEST(an_epoch_that_was_heard_is_told_on)
 {
     struct hs_hdr h = solo_hdr(VOTER);
 
@@ -91,9 +91,8 @@ START_TEST(an_epoch_that_was_heard_is_told_on)
     struct hs_view v = solo_msg(&s, HS_MSG_PONG, 0);
     ck_assert_uint_eq(hs_get64(v.frame + HS_OFF_CURRENT_EPOCH), 9);
 }
-END_TEST
 
-START_TEST(a_request_for_votes_is_for_its_epoch_though_more_waits_for_the_disk)
+TEST(a_request_for_votes_is_for_its_epoch_though_more_waits_for_the_disk)
 {
     struct hs_topo *boot = topo();
 
@@ -115,9 +114,8 @@ START_TEST(a_request_for_votes_is_for_its_epoch_though_more_waits_for_the_disk)
     struct hs_view v = solo_msg(&s, HS_MSG_AUTH_REQUEST, 0);
     ck_assert_uint_eq(hs_get64(v.frame + HS_OFF_CURRENT_EPOCH), epoch);
 }
-END_TEST
 
-START_TEST(a_vote_goes_on_our_own_connection_if_there_is_one)
+TEST(a_vote_goes_on_our_own_connection_if_there_is_one)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
     struct hs_node_id master = solo_id(VOTER);
@@ -134,10 +132,9 @@ START_TEST(a_vote_goes_on_our_own_connection_if_there_is_one)
     ck_assert_uint_eq(s.acts.v[s.acts.n - 1].send.link.ix, ours.ix);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_AUTH_ACK, 0).frame[HS_OFF_MFLAGS], 0);
 }
-END_TEST
 
 /* As stock servers: the mark of a master that a spare replica may move to. */
-START_TEST(our_header_shows_that_we_have_a_replica)
+TEST(our_header_shows_that_we_have_a_replica)
 {
     struct hs_hdr h = solo_hdr(REPLICA);
     struct hs_node_id us = solo_id(0);
@@ -152,9 +149,8 @@ START_TEST(our_header_shows_that_we_have_a_replica)
     struct hs_view v = solo_msg(&s, HS_MSG_PONG, 0);
     ck_assert_uint_ne(hs_get16(v.frame + HS_OFF_FLAGS) & HS_NODE_MIGRATE_TO, 0);
 }
-END_TEST
 
-START_TEST(an_update_and_a_request_to_pause_have_no_flags_of_a_ping)
+TEST(an_update_and_a_request_to_pause_have_no_flags_of_a_ping)
 {
     struct hs_hdr h = solo_hdr(VOTER);
     uint8_t slots[HS_SLOTS_BYTES] = {4}; /* slot 2, with an older epoch than its owner's */
@@ -169,9 +165,8 @@ START_TEST(an_update_and_a_request_to_pause_have_no_flags_of_a_ping)
     core_send_mfstart(s.core, VOTER);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_MFSTART, 0).frame[HS_OFF_MFLAGS], 0);
 }
-END_TEST
 
-START_TEST(a_peer_that_knows_host_names_alone_is_told_ours_alone)
+TEST(a_peer_that_knows_host_names_alone_is_told_ours_alone)
 {
     memcpy(s.conf.hostname, "a.example", 10);
     memcpy(s.conf.nodename, "a-name", 7);
@@ -180,9 +175,8 @@ START_TEST(a_peer_that_knows_host_names_alone_is_told_ours_alone)
     ck_assert_uint_eq(v.ext_n, 1);
     ck_assert_str_eq(text_of(&v, HS_EXT_HOSTNAME), "a.example");
 }
-END_TEST
 
-START_TEST(who_reads_light_headers_is_told_the_addresses_for_clients)
+TEST(who_reads_light_headers_is_told_the_addresses_for_clients)
 {
     memcpy(s.conf.client_ipv4, "192.0.2.7", 10);
     memcpy(s.conf.client_ipv6, "2001:db8::7", 12);
@@ -191,9 +185,8 @@ START_TEST(who_reads_light_headers_is_told_the_addresses_for_clients)
     ck_assert_str_eq(text_of(&v, HS_EXT_CLIENT_IPV4), "192.0.2.7");
     ck_assert_str_eq(text_of(&v, HS_EXT_CLIENT_IPV6), "2001:db8::7");
 }
-END_TEST
 
-START_TEST(an_announcement_is_to_each_in_the_form_it_reads)
+TEST(an_announcement_is_to_each_in_the_form_it_reads)
 {
     memcpy(s.conf.client_ipv4, "192.0.2.7", 10);
     start();
@@ -213,7 +206,6 @@ START_TEST(an_announcement_is_to_each_in_the_form_it_reads)
         }
     }
 }
-END_TEST
 
 /* For how many seconds others are to forget OTHER; 0 if they are not told of it. */
 static uint64_t told_seconds(void)
@@ -233,7 +225,7 @@ static uint64_t told_seconds(void)
 
 /* Not for longer: else two nodes that tell each other in turn keep a ban alive for ever, as
  * long as a third one, an older server, goes on telling of the node. */
-START_TEST(a_forgotten_node_is_told_of_with_the_seconds_that_are_left)
+TEST(a_forgotten_node_is_told_of_with_the_seconds_that_are_left)
 {
     struct hs_cmd forget = {.type = HS_CMD_FORGET, .id = solo_id(OTHER)};
 
@@ -245,9 +237,8 @@ START_TEST(a_forgotten_node_is_told_of_with_the_seconds_that_are_left)
     solo_tick(&s, ((int64_t)s.conf.blacklist_ttl_s - 1) * 1000);
     ck_assert_uint_eq(told_seconds(), 0);
 }
-END_TEST
 
-START_TEST(a_sharded_message_goes_to_fellow_replicas_without_shard_ids)
+TEST(a_sharded_message_goes_to_fellow_replicas_without_shard_ids)
 {
     const struct hs_publish p = {.channel = (const uint8_t *)"c",
                                  .message = (const uint8_t *)"m",
@@ -271,10 +262,9 @@ START_TEST(a_sharded_message_goes_to_fellow_replicas_without_shard_ids)
         if (s.acts.v[i].type == HS_ACT_SEND)
             ck_assert_uint_eq(s.acts.v[i].send.link.ix, fellow.ix);
 }
-END_TEST
 
 /* Thousands get them at the same moment: whom we suspect can wait for the next PING. */
-START_TEST(news_are_about_ourselves_for_every_kind_of_peer)
+TEST(news_are_about_ourselves_for_every_kind_of_peer)
 {
     static const enum ext_level LEVELS[PING_KINDS] = {EXT_FULL, EXT_FULL, EXT_HOSTNAME_ONLY};
 
@@ -295,9 +285,8 @@ START_TEST(news_are_about_ourselves_for_every_kind_of_peer)
         ck_assert_mem_eq(v.frame + HS_OFF_SLAVEOF, &s.core->hot[1].id, HS_ID_LEN);
     }
 }
-END_TEST
 
-START_TEST(a_replicas_header_has_the_slots_its_master_owns_now)
+TEST(a_replicas_header_has_the_slots_its_master_owns_now)
 {
     struct hs_hdr h = solo_hdr(1);
     uint8_t slots[HS_SLOTS_BYTES] = {0x12}; /* slots 1 and 4 */
@@ -310,9 +299,8 @@ START_TEST(a_replicas_header_has_the_slots_its_master_owns_now)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).frame[HS_OFF_SLOTS], 0x12);
 }
-END_TEST
 
-START_TEST(our_header_has_the_slots_we_were_given)
+TEST(our_header_has_the_slots_we_were_given)
 {
     struct hs_slot_range r = {3, 3};
     struct hs_hdr h = solo_hdr(1);
@@ -324,9 +312,8 @@ START_TEST(our_header_has_the_slots_we_were_given)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).frame[HS_OFF_SLOTS], 8);
 }
-END_TEST
 
-START_TEST(a_replica_announces_the_newest_epoch_of_its_master)
+TEST(a_replica_announces_the_newest_epoch_of_its_master)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(1);
@@ -340,9 +327,8 @@ START_TEST(a_replica_announces_the_newest_epoch_of_its_master)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(hs_get64(solo_msg(&s, HS_MSG_PONG, 0).frame + HS_OFF_CONFIG_EPOCH), 5);
 }
-END_TEST
 
-START_TEST(one_that_suspects_everybody_fits_into_the_bytes_of_a_step)
+TEST(one_that_suspects_everybody_fits_into_the_bytes_of_a_step)
 {
     enum { N = 32 };
     struct hs_topo *boot = solo_topo(N);
@@ -360,29 +346,5 @@ START_TEST(one_that_suspects_everybody_fits_into_the_bytes_of_a_step)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &stranger, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).gossip_n, N - 1); /* all are named to it */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/messages");
-    TCase *tc = tcase_create("messages");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, an_epoch_that_was_heard_is_told_on);
-    tcase_add_test(tc, a_request_for_votes_is_for_its_epoch_though_more_waits_for_the_disk);
-    tcase_add_test(tc, a_vote_goes_on_our_own_connection_if_there_is_one);
-    tcase_add_test(tc, our_header_shows_that_we_have_a_replica);
-    tcase_add_test(tc, an_update_and_a_request_to_pause_have_no_flags_of_a_ping);
-    tcase_add_test(tc, a_peer_that_knows_host_names_alone_is_told_ours_alone);
-    tcase_add_test(tc, who_reads_light_headers_is_told_the_addresses_for_clients);
-    tcase_add_test(tc, an_announcement_is_to_each_in_the_form_it_reads);
-    tcase_add_test(tc, a_forgotten_node_is_told_of_with_the_seconds_that_are_left);
-    tcase_add_test(tc, a_sharded_message_goes_to_fellow_replicas_without_shard_ids);
-    tcase_add_test(tc, news_are_about_ourselves_for_every_kind_of_peer);
-    tcase_add_test(tc, a_replicas_header_has_the_slots_its_master_owns_now);
-    tcase_add_test(tc, our_header_has_the_slots_we_were_given);
-    tcase_add_test(tc, a_replica_announces_the_newest_epoch_of_its_master);
-    tcase_add_test(tc, one_that_suspects_everybody_fits_into_the_bytes_of_a_step);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

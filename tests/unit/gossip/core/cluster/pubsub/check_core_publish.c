@@ -77,26 +77,24 @@ static int64_t publish(bool sharded)
     return n;
 }
 
-START_TEST(everybody_hears_a_publish_without_a_header_if_it_can)
+TEST(everybody_hears_a_publish_without_a_header_if_it_can)
 {
     ck_assert_int_eq(publish(false), 2);
     ck_assert_uint_eq(light_n[1], 1);
     ck_assert_uint_eq(light_n[2], 1);
     ck_assert_uint_eq(full_n[1] + full_n[2], 0);
 }
-END_TEST
 
-START_TEST(a_peer_that_never_showed_it_takes_light_messages_gets_a_header)
+TEST(a_peer_that_never_showed_it_takes_light_messages_gets_a_header)
 {
     core_node_flags(w.node[0].core, world_find(&w, 0, 1), 0, HS_NODE_LIGHT);
     ck_assert_int_eq(publish(false), 2);
     ck_assert_uint_eq(full_n[1], 1);
     ck_assert_uint_eq(light_n[2], 1);
 }
-END_TEST
 
 /* Until then it would close a connection on which nobody was named. */
-START_TEST(a_peer_that_has_not_connected_to_us_yet_gets_a_header)
+TEST(a_peer_that_has_not_connected_to_us_yet_gets_a_header)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t ix = world_find(&w, 0, 1);
@@ -117,10 +115,9 @@ START_TEST(a_peer_that_has_not_connected_to_us_yet_gets_a_header)
     ck_assert_uint_eq(full_n[1], 1);
     ck_assert_uint_eq(light_n[1], 1);
 }
-END_TEST
 
 /* Or else it might be minutes until the next PING: gossip can do without them. */
-START_TEST(a_publish_makes_itself_known_to_one_peer_and_is_light_from_then_on)
+TEST(a_publish_makes_itself_known_to_one_peer_and_is_light_from_then_on)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t one = world_find(&w, 0, 1), two = world_find(&w, 0, 2);
@@ -137,10 +134,9 @@ START_TEST(a_publish_makes_itself_known_to_one_peer_and_is_light_from_then_on)
     ck_assert_uint_eq(light_n[1] + light_n[2], 1 + 2 + 2);
     ck_assert_uint_eq(full_n[1] + full_n[2], 1);
 }
-END_TEST
 
 /* Each peer gets them in one action, in order, in the form it takes. */
-START_TEST(several_at_once_come_one_after_the_other_in_both_forms)
+TEST(several_at_once_come_one_after_the_other_in_both_forms)
 {
     static const uint8_t text[] = "abc";
     static const struct hs_publish all[] = {
@@ -161,17 +157,15 @@ START_TEST(several_at_once_come_one_after_the_other_in_both_forms)
             ck_assert_uint_eq(lengths[to][i], all[i].message_len);
     }
 }
-END_TEST
 
-START_TEST(a_sharded_publish_stays_in_its_shard)
+TEST(a_sharded_publish_stays_in_its_shard)
 {
     ck_assert_int_eq(publish(true), 1);
     ck_assert_uint_eq(sharded_n[2], 1);
     ck_assert_uint_eq(light_n[1] + full_n[1], 0);
 }
-END_TEST
 
-START_TEST(what_the_filter_drops_is_counted_and_nothing_else_is_dropped)
+TEST(what_the_filter_drops_is_counted_and_nothing_else_is_dropped)
 {
     struct hs_core *c = w.node[1].core;
     world_command(&w, 1,
@@ -183,9 +177,8 @@ START_TEST(what_the_filter_drops_is_counted_and_nothing_else_is_dropped)
     ck_assert_uint_eq(c->counters[COUNT_filtered], 1);
     ck_assert(world_agrees(&w));
 }
-END_TEST
 
-START_TEST(killed_links_are_dialed_again)
+TEST(killed_links_are_dialed_again)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t ix = world_find(&w, 0, 1);
@@ -200,21 +193,5 @@ START_TEST(killed_links_are_dialed_again)
     world_command(&w, 0, cmd);
     ck_assert_int_eq(w.node[0].err, HS_CMD_ERR_UNKNOWN_NODE);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core/publish");
-    TCase *t = tcase_create("publish");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, everybody_hears_a_publish_without_a_header_if_it_can);
-    tcase_add_test(t, a_publish_makes_itself_known_to_one_peer_and_is_light_from_then_on);
-    tcase_add_test(t, a_peer_that_never_showed_it_takes_light_messages_gets_a_header);
-    tcase_add_test(t, a_peer_that_has_not_connected_to_us_yet_gets_a_header);
-    tcase_add_test(t, several_at_once_come_one_after_the_other_in_both_forms);
-    tcase_add_test(t, a_sharded_publish_stays_in_its_shard);
-    tcase_add_test(t, what_the_filter_drops_is_counted_and_nothing_else_is_dropped);
-    tcase_add_test(t, killed_links_are_dialed_again);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -28,7 +28,7 @@ static const uint8_t *copies_on(struct hs_link l)
     return NULL;
 }
 
-START_TEST(a_peer_that_has_not_answered_yet_gets_numbered_copies)
+TEST(a_peer_that_has_not_answered_yet_gets_numbered_copies, .loops = 2)
 {
     s.conf.cluster_name = (uint32_t)_i;
     start(2, HS_MESH_NODES);
@@ -39,26 +39,23 @@ START_TEST(a_peer_that_has_not_answered_yet_gets_numbered_copies)
     ck_assert_uint_eq(hs_get64(second + HS_OFF_PUBLISH_INCARNATION),
                       own_stream(s.core->mesh.tree)->incarnation);
 }
-END_TEST
 
-START_TEST(a_handshake_gets_no_copy)
+TEST(a_handshake_gets_no_copy)
 {
     start(1, HS_MESH_NODES);
     meet_stranger(false);
     ck_assert_ptr_null(copies_on(is_dialled(MET)));
 }
-END_TEST
 
-START_TEST(a_node_among_redis_servers_starts_no_stream)
+TEST(a_node_among_redis_servers_starts_no_stream)
 {
     start(3, HS_MESH_NODES);
     forget_node(PEER);
     ck_assert_uint_eq(hs_wire_publish_end(copies_on(answers(2, header_of(2)))), 0);
     ck_assert_uint_eq(s.core->mesh.tree->streams_n, 0);
 }
-END_TEST
 
-START_TEST(a_server_that_has_answered_gets_light_copies_and_a_hearsayd_none)
+TEST(a_server_that_has_answered_gets_light_copies_and_a_hearsayd_none, .loops = 2)
 {
     struct hs_hdr h = header_of(PEER);
 
@@ -69,9 +66,8 @@ START_TEST(a_server_that_has_answered_gets_light_copies_and_a_hearsayd_none)
     const uint8_t *copy = copies_on(answers(PEER, h));
     ck_assert(_i == 0 ? hs_get32(copy + HS_OFF_TOTLEN) < HS_HDR_LEN : copy == NULL);
 }
-END_TEST
 
-START_TEST(a_mesh_neighbour_without_a_record_gets_no_copy)
+TEST(a_mesh_neighbour_without_a_record_gets_no_copy)
 {
     start(3, HS_MESH_NODES);
     struct hs_link l = is_dialled(PEER); /* no header shows that the peer takes part in the trees */
@@ -80,9 +76,8 @@ START_TEST(a_mesh_neighbour_without_a_record_gets_no_copy)
     relays_status(2, HS_MESH_ALIVE, 0);
     ck_assert_ptr_null(copies_on(l));
 }
-END_TEST
 
-START_TEST(the_marks_of_a_copy_are_folded_only_in_an_unnamed_cluster)
+TEST(the_marks_of_a_copy_are_folded_only_in_an_unnamed_cluster, .loops = 2)
 {
     bool is_named = _i == 1;
 
@@ -91,7 +86,6 @@ START_TEST(the_marks_of_a_copy_are_folded_only_in_an_unnamed_cluster)
     struct hs_link redis = answers(2, header_of(2));
     ck_assert_int_eq(hs_get64(copies_on(redis) + HS_OFF_READS_FOLDED) != 0, is_named);
 }
-END_TEST
 
 /* A direct copy of message number `end` - 1 arrives. */
 static bool is_delivered(uint16_t type, uint64_t end, uint32_t message_len)
@@ -114,7 +108,7 @@ static const struct {
     uint8_t mesh;
 } unnumbered[] = {{HS_MSG_PUBLISHSHARD, HS_MESH_SPARSE}, {HS_MSG_PUBLISH, HS_MESH_NONE}};
 
-START_TEST(a_copy_that_no_tree_carries_is_delivered_whatever_its_number)
+TEST(a_copy_that_no_tree_carries_is_delivered_whatever_its_number, .loops = 2)
 {
     start(2, HS_MESH_NODES);
     connects(PEER);
@@ -122,9 +116,8 @@ START_TEST(a_copy_that_no_tree_carries_is_delivered_whatever_its_number)
     ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
     ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
 }
-END_TEST
 
-START_TEST(the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree)
+TEST(the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree)
 {
     start(2, HS_MESH_NODES);
     connects(PEER);
@@ -132,7 +125,6 @@ START_TEST(the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree)
     ck_assert(!is_delivered(HS_MSG_PUBLISH, 1, 1));
     ck_assert(is_delivered(HS_MSG_PUBLISH, 0, 1));
 }
-END_TEST
 
 /* The peer asks to be a tree peer, and offers the first n messages of its own stream. */
 static void peer_offers(uint32_t n)
@@ -145,7 +137,7 @@ static void peer_offers(uint32_t n)
     solo_frame(&s, peers[PEER].in, len);
 }
 
-START_TEST(a_node_outside_the_mesh_delivers_runs)
+TEST(a_node_outside_the_mesh_delivers_runs)
 {
     start(2, 0);
     peers[PEER].abilities = HS_ABLE_STREAMS;
@@ -157,23 +149,5 @@ START_TEST(a_node_outside_the_mesh_delivers_runs)
                hs_wire_build_run(s.frame, &run, &(struct hs_publish){payload, payload, 1, 1}));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_publish_numbers");
-    TCase *tc = tcase_create("publish_numbers");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_loop_test(tc, a_peer_that_has_not_answered_yet_gets_numbered_copies, 0, 2);
-    tcase_add_test(tc, a_handshake_gets_no_copy);
-    tcase_add_test(tc, a_node_among_redis_servers_starts_no_stream);
-    tcase_add_loop_test(tc, a_server_that_has_answered_gets_light_copies_and_a_hearsayd_none, 0, 2);
-    tcase_add_test(tc, a_mesh_neighbour_without_a_record_gets_no_copy);
-    tcase_add_loop_test(tc, the_marks_of_a_copy_are_folded_only_in_an_unnamed_cluster, 0, 2);
-    tcase_add_loop_test(tc, a_copy_that_no_tree_carries_is_delivered_whatever_its_number, 0, 2);
-    tcase_add_test(tc, the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree);
-    tcase_add_test(tc, a_node_outside_the_mesh_delivers_runs);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

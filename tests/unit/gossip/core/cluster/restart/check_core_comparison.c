@@ -27,7 +27,8 @@ static void restart_with(int64_t own, const int64_t answer[REPLICAS])
     }
 }
 
-START_TEST(only_an_operator_ends_the_wait_of_an_empty_master_for_a_silent_replica)
+TEST(only_an_operator_ends_the_wait_of_an_empty_master_for_a_silent_replica,
+     .loops = 2 * 4 * 4 * REMEDIES)
 {
     int64_t own = _i % 2 == 0 ? 0 : OWN_DATA;
     const int64_t answer[REPLICAS] = {ANSWERS[_i / 2 % 4], ANSWERS[_i / 8 % 4]};
@@ -49,16 +50,5 @@ START_TEST(only_an_operator_ends_the_wait_of_an_empty_master_for_a_silent_replic
     hold = remedy == WAIT ? hold : HS_HOLD_NONE;
     ck_assert_int_eq(view()->hold, is_behind && remedy != RESTORE ? HS_HOLD_BEHIND : hold);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_comparison");
-    TCase *t = tcase_create("comparison");
-
-    tcase_add_checked_fixture(t, prepare_masters, stop);
-    tcase_add_loop_test(t, only_an_operator_ends_the_wait_of_an_empty_master_for_a_silent_replica,
-                        0, 2 * 4 * 4 * REMEDIES);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

@@ -16,7 +16,7 @@ static void teardown(void)
 }
 
 /* Node 2 owns one slot, and its replica tells of one: node 1's. */
-START_TEST(a_claim_of_as_many_slots_as_we_know_may_be_of_others)
+TEST(a_claim_of_as_many_slots_as_we_know_may_be_of_others)
 {
     struct hs_link l = solo_members(&s);
     struct hs_link replicas = solo_accept(&s);
@@ -35,9 +35,8 @@ START_TEST(a_claim_of_as_many_slots_as_we_know_may_be_of_others)
     solo_ping(&s, replicas, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_UPDATE), 0);
 }
-END_TEST
 
-START_TEST(an_update_names_the_slots_their_owner_still_claims)
+TEST(an_update_names_the_slots_their_owner_still_claims)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(2);
@@ -54,10 +53,9 @@ START_TEST(an_update_names_the_slots_their_owner_still_claims)
     ck_assert_uint_eq(v.frame[HS_OFF_UPDATE_SLOTS], 0x22);
     ck_assert_uint_eq(hs_get64(v.frame + HS_OFF_UPDATE_EPOCH), 9);
 }
-END_TEST
 
 /* Slots are looked at 64 at a time. */
-START_TEST(who_claims_the_first_slot_of_a_word_only_is_told_of_its_owner)
+TEST(who_claims_the_first_slot_of_a_word_only_is_told_of_its_owner)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(2);
@@ -73,7 +71,6 @@ START_TEST(who_claims_the_first_slot_of_a_word_only_is_told_of_its_owner)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_UPDATE), 1);
 }
-END_TEST
 
 static void claim(uint32_t i, uint64_t epoch, const uint8_t slots[HS_SLOTS_BYTES])
 {
@@ -84,7 +81,7 @@ static void claim(uint32_t i, uint64_t epoch, const uint8_t slots[HS_SLOTS_BYTES
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
 }
 
-START_TEST(open_slots_come_back_from_the_file_and_a_newer_owner_ends_ours)
+TEST(open_slots_come_back_from_the_file_and_a_newer_owner_ends_ours)
 {
     struct hs_topo *boot = hs_topo_create(3, 4, 0);
     struct hs_topo *plain = solo_topo(3);
@@ -105,9 +102,8 @@ START_TEST(open_slots_come_back_from_the_file_and_a_newer_owner_ends_ours)
     ck_assert_uint_eq(s.core->slots.owner[1], 1);
     ck_assert_uint_eq(s.core->slots.migrating[1], 0);
 }
-END_TEST
 
-START_TEST(a_replica_whose_file_has_a_chain_follows_upwards_when_slots_move)
+TEST(a_replica_whose_file_has_a_chain_follows_upwards_when_slots_move)
 {
     struct hs_topo *boot = solo_topo(4);
     uint8_t slots[HS_SLOTS_BYTES] = {0x04};
@@ -120,9 +116,8 @@ START_TEST(a_replica_whose_file_has_a_chain_follows_upwards_when_slots_move)
     claim(2, 5, slots);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, 2);
 }
-END_TEST
 
-START_TEST(a_claim_of_what_nobody_has_or_its_owner_let_go_needs_no_update)
+TEST(a_claim_of_what_nobody_has_or_its_owner_let_go_needs_no_update)
 {
     struct hs_topo *boot = solo_topo(3);
     struct hs_hdr h = solo_hdr(2);
@@ -143,20 +138,5 @@ START_TEST(a_claim_of_what_nobody_has_or_its_owner_let_go_needs_no_update)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_UPDATE), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/claims");
-    TCase *tc = tcase_create("claims");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_claim_of_as_many_slots_as_we_know_may_be_of_others);
-    tcase_add_test(tc, an_update_names_the_slots_their_owner_still_claims);
-    tcase_add_test(tc, who_claims_the_first_slot_of_a_word_only_is_told_of_its_owner);
-    tcase_add_test(tc, open_slots_come_back_from_the_file_and_a_newer_owner_ends_ours);
-    tcase_add_test(tc, a_replica_whose_file_has_a_chain_follows_upwards_when_slots_move);
-    tcase_add_test(tc, a_claim_of_what_nobody_has_or_its_owner_let_go_needs_no_update);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -65,25 +65,23 @@ static void forget_shard(uint16_t ix)
 
 /* ---- open slots ---- */
 
-START_TEST(an_import_goes_on_from_the_successor_of_its_source)
+TEST(an_import_goes_on_from_the_successor_of_its_source)
 {
     open_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
     claims(HEIR, SLOT, 9);
     ck_assert_uint_eq(s.core->slots.owner[SLOT], HEIR);
     ck_assert_uint_eq(s.core->slots.importing[SLOT], HEIR + 1);
 }
-END_TEST
 
-START_TEST(an_import_is_over_when_another_shard_takes_the_slot)
+TEST(an_import_is_over_when_another_shard_takes_the_slot)
 {
     open_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
     claims(OTHER, SLOT, 9);
     ck_assert_uint_eq(s.core->slots.owner[SLOT], OTHER);
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
 }
-END_TEST
 
-START_TEST(an_imported_slot_of_unknown_shards_stays_where_setslot_left_it)
+TEST(an_imported_slot_of_unknown_shards_stays_where_setslot_left_it)
 {
     for (uint16_t unknown = SOURCE; unknown <= HEIR; unknown++) {
         teardown();
@@ -95,9 +93,8 @@ START_TEST(an_imported_slot_of_unknown_shards_stays_where_setslot_left_it)
         ck_assert_uint_eq(s.core->slots.importing[SLOT], SOURCE + 1);
     }
 }
-END_TEST
 
-START_TEST(a_slot_migrates_on_to_the_successor_of_its_target)
+TEST(a_slot_migrates_on_to_the_successor_of_its_target)
 {
     open_slot(HS_CMD_SETSLOT_MIGRATING, 1, SOURCE);
     claims(OTHER, 3, 9); /* of another shard: no */
@@ -108,18 +105,16 @@ START_TEST(a_slot_migrates_on_to_the_successor_of_its_target)
     ck_assert_uint_eq(s.core->slots.migrating[1], HEIR + 1);
     ck_assert_uint_eq(s.core->slots.owner[1], SELF);
 }
-END_TEST
 
-START_TEST(a_target_without_slots_has_a_successor_too)
+TEST(a_target_without_slots_has_a_successor_too)
 {
     open_slot(HS_CMD_SETSLOT_MIGRATING, 1, SOURCE);
     claims(SOURCE, -1, 4);
     claims(HEIR, -1, 9);
     ck_assert_uint_eq(s.core->slots.migrating[1], HEIR + 1);
 }
-END_TEST
 
-START_TEST(open_slots_follow_a_failover_that_the_old_master_tells_of)
+TEST(open_slots_follow_a_failover_that_the_old_master_tells_of)
 {
     struct hs_hdr h = solo_hdr(SOURCE);
     struct hs_node_id heir = solo_id(HEIR);
@@ -133,9 +128,8 @@ START_TEST(open_slots_follow_a_failover_that_the_old_master_tells_of)
     ck_assert_uint_eq(s.core->slots.importing[SLOT], HEIR + 1);
     ck_assert_uint_eq(s.core->slots.migrating[1], HEIR + 1);
 }
-END_TEST
 
-START_TEST(what_an_old_master_had_given_up_is_not_its_successors)
+TEST(what_an_old_master_had_given_up_is_not_its_successors)
 {
     struct hs_hdr h = solo_hdr(SOURCE);
     struct hs_node_id heir = solo_id(HEIR);
@@ -147,9 +141,8 @@ START_TEST(what_an_old_master_had_given_up_is_not_its_successors)
     claims(OTHER, SLOT, 5); /* it had got the slot before the failover */
     ck_assert_uint_eq(s.core->slots.owner[SLOT], OTHER);
 }
-END_TEST
 
-START_TEST(what_a_valkey_source_gives_up_is_taken_by_the_one_that_imports_it)
+TEST(what_a_valkey_source_gives_up_is_taken_by_the_one_that_imports_it)
 {
     claims(SOURCE, SLOT, 4);
     open_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
@@ -160,9 +153,8 @@ START_TEST(what_a_valkey_source_gives_up_is_taken_by_the_one_that_imports_it)
     solo_saved(&s);
     ck_assert_uint_eq(s.core->announcement.seq, 0);
 }
-END_TEST
 
-START_TEST(what_another_source_gives_up_waits_for_setslot)
+TEST(what_another_source_gives_up_waits_for_setslot)
 {
     struct hs_hdr h = solo_hdr(SOURCE);
 
@@ -172,12 +164,11 @@ START_TEST(what_another_source_gives_up_waits_for_setslot)
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SOURCE);
     ck_assert_uint_eq(s.core->slots.importing[SLOT], SOURCE + 1);
 }
-END_TEST
 
 /* ---- masters without slots ---- */
 
 /* We become a replica of node 1, or stay the master of the shard. */
-START_TEST(an_empty_shard_follows_its_new_master)
+TEST(an_empty_shard_follows_its_new_master)
 {
     struct hs_slot_range one = {1, 1};
 
@@ -187,9 +178,8 @@ START_TEST(an_empty_shard_follows_its_new_master)
     claims(HEIR, -1, 9);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, HEIR);
 }
-END_TEST
 
-START_TEST(a_shard_with_slots_or_newer_epoch_or_another_one_does_not_follow)
+TEST(a_shard_with_slots_or_newer_epoch_or_another_one_does_not_follow)
 {
     for (int what = 0; what < 3; what++) {
         struct hs_slot_range one = {1, 1};
@@ -210,11 +200,10 @@ START_TEST(a_shard_with_slots_or_newer_epoch_or_another_one_does_not_follow)
         ck_assert_uint_eq(cold_of(s.core, SELF)->master, NIL16);
     }
 }
-END_TEST
 
 /* ---- claims ---- */
 
-START_TEST(a_replica_of_an_unknown_master_is_told_of_no_owner)
+TEST(a_replica_of_an_unknown_master_is_told_of_no_owner)
 {
     struct hs_hdr h = solo_hdr(HEIR);
     struct hs_node_id nobody = solo_id(9);
@@ -231,7 +220,6 @@ START_TEST(a_replica_of_an_unknown_master_is_told_of_no_owner)
     solo_ping(&s, l[HEIR], HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_UPDATE), 0);
 }
-END_TEST
 
 /* ---- extensions ---- */
 
@@ -244,7 +232,7 @@ static void shows(struct hs_link on, uint32_t i, uint16_t type, bool extensions)
     solo_ping(&s, on, type, &h, NULL);
 }
 
-START_TEST(a_peer_that_returns_as_an_older_version_gets_no_extensions)
+TEST(a_peer_that_returns_as_an_older_version_gets_no_extensions)
 {
     struct hs_link ours = solo_connect(&s, OTHER);
 
@@ -271,7 +259,6 @@ START_TEST(a_peer_that_returns_as_an_older_version_gets_no_extensions)
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).ext_n, 1);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), 0);
 }
-END_TEST
 
 /* The PING of the last step to node OTHER; false if there was none. */
 static bool pinged(struct hs_link to, struct hs_view *v)
@@ -304,7 +291,7 @@ static struct hs_link tell_hostname(struct hs_view *v)
     return to;
 }
 
-START_TEST(who_answers_a_ping_with_our_host_name_is_told_it_from_then_on)
+TEST(who_answers_a_ping_with_our_host_name_is_told_it_from_then_on)
 {
     struct hs_hdr h = solo_hdr(OTHER);
     struct hs_view v;
@@ -323,10 +310,9 @@ START_TEST(who_answers_a_ping_with_our_host_name_is_told_it_from_then_on)
     ck_assert(pinged(to, &v));
     ck_assert_uint_eq(v.ext_n, 1);
 }
-END_TEST
 
 /* A 6.2 drops it. Two PINGs under way have two answers, which are none to the other. */
-START_TEST(who_does_not_answer_it_gets_no_other_and_is_not_suspected)
+TEST(who_does_not_answer_it_gets_no_other_and_is_not_suspected)
 {
     struct hs_hdr h = solo_hdr(OTHER);
     struct hs_view v;
@@ -352,29 +338,5 @@ START_TEST(who_does_not_answer_it_gets_no_other_and_is_not_suspected)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).ext_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/claims_versions");
-    TCase *tc = tcase_create("claims_versions");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, an_import_goes_on_from_the_successor_of_its_source);
-    tcase_add_test(tc, an_import_is_over_when_another_shard_takes_the_slot);
-    tcase_add_test(tc, an_imported_slot_of_unknown_shards_stays_where_setslot_left_it);
-    tcase_add_test(tc, a_slot_migrates_on_to_the_successor_of_its_target);
-    tcase_add_test(tc, a_target_without_slots_has_a_successor_too);
-    tcase_add_test(tc, open_slots_follow_a_failover_that_the_old_master_tells_of);
-    tcase_add_test(tc, what_an_old_master_had_given_up_is_not_its_successors);
-    tcase_add_test(tc, what_a_valkey_source_gives_up_is_taken_by_the_one_that_imports_it);
-    tcase_add_test(tc, what_another_source_gives_up_waits_for_setslot);
-    tcase_add_test(tc, an_empty_shard_follows_its_new_master);
-    tcase_add_test(tc, a_shard_with_slots_or_newer_epoch_or_another_one_does_not_follow);
-    tcase_add_test(tc, a_replica_of_an_unknown_master_is_told_of_no_owner);
-    tcase_add_test(tc, a_peer_that_returns_as_an_older_version_gets_no_extensions);
-    tcase_add_test(tc, who_answers_a_ping_with_our_host_name_is_told_it_from_then_on);
-    tcase_add_test(tc, who_does_not_answer_it_gets_no_other_and_is_not_suspected);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -33,7 +33,7 @@ static uint16_t import_source(uint16_t slot)
     return (uint16_t)(s.core->slots.importing[slot] - 1);
 }
 
-START_TEST(a_late_claim_from_the_sources_shard_is_outbid)
+TEST(a_late_claim_from_the_sources_shard_is_outbid, .loops = 2)
 {
     start_cluster(with_replica_of(SOURCE));
     forget_node(PEER);
@@ -42,9 +42,8 @@ START_TEST(a_late_claim_from_the_sources_shard_is_outbid)
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SELF);
     ck_assert_uint_gt(cold_of(s.core, SELF)->config_epoch, HIGH_EPOCH);
 }
-END_TEST
 
-START_TEST(a_claim_after_the_sources_release_wins)
+TEST(a_claim_after_the_sources_release_wins)
 {
     start_cluster(three_voters_among(3));
     forget_node(PEER);
@@ -54,9 +53,8 @@ START_TEST(a_claim_after_the_sources_release_wins)
     hello_with(l, HS_MSG_PONG, claim_of(SOURCE, HIGH_EPOCH, SLOT, SLOT));
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SOURCE);
 }
-END_TEST
 
-START_TEST(an_importer_that_may_have_been_replaced_takes_no_new_epoch)
+TEST(an_importer_that_may_have_been_replaced_takes_no_new_epoch, .loops = 2)
 {
     bool is_relayed = _i == 1;
 
@@ -75,9 +73,8 @@ START_TEST(an_importer_that_may_have_been_replaced_takes_no_new_epoch)
     /* A relayed record may be old, so only a direct claim takes the slot back. */
     ck_assert_uint_eq(s.core->slots.owner[SLOT], is_relayed ? SELF : SOURCE);
 }
-END_TEST
 
-START_TEST(an_import_continues_when_its_source_wins_the_slot)
+TEST(an_import_continues_when_its_source_wins_the_slot)
 {
     start_cluster(three_voters_among(3));
     set_slot(HS_CMD_SETSLOT_IMPORTING, PEER, SOURCE);
@@ -85,9 +82,8 @@ START_TEST(an_import_continues_when_its_source_wins_the_slot)
     ck_assert_uint_eq(s.core->slots.owner[PEER], SOURCE);
     ck_assert_uint_eq(import_source(PEER), SOURCE);
 }
-END_TEST
 
-START_TEST(a_relayed_claim_of_a_third_shard_does_not_end_an_import)
+TEST(a_relayed_claim_of_a_third_shard_does_not_end_an_import)
 {
     start_sparse(three_voters_among(4));
     set_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
@@ -95,9 +91,8 @@ START_TEST(a_relayed_claim_of_a_third_shard_does_not_end_an_import)
     ck_assert_uint_eq(s.core->slots.owner[SLOT], 3);
     ck_assert_uint_eq(import_source(SLOT), SOURCE);
 }
-END_TEST
 
-START_TEST(a_source_cannot_release_the_slot_of_another_owner)
+TEST(a_source_cannot_release_the_slot_of_another_owner)
 {
     struct hs_hdr h = claim_of(SOURCE, 3, SLOT, SLOT);
 
@@ -108,9 +103,8 @@ START_TEST(a_source_cannot_release_the_slot_of_another_owner)
     ck_assert_uint_eq(s.core->slots.owner[PEER], PEER);
     ck_assert_uint_eq(import_source(PEER), SOURCE);
 }
-END_TEST
 
-START_TEST(a_migration_follows_the_shard_of_a_demoted_target)
+TEST(a_migration_follows_the_shard_of_a_demoted_target)
 {
     start_cluster(with_replica_of(SOURCE));
     set_slot(HS_CMD_SETSLOT_MIGRATING, 0, SOURCE);
@@ -118,9 +112,8 @@ START_TEST(a_migration_follows_the_shard_of_a_demoted_target)
     pings(claim_of(REPLICA, 3, SLOT, SLOT));
     ck_assert_uint_eq(s.core->slots.migrating[0], REPLICA + 1);
 }
-END_TEST
 
-START_TEST(without_replica_migration_a_master_does_not_follow_a_larger_shard)
+TEST(without_replica_migration_a_master_does_not_follow_a_larger_shard)
 {
     s.conf.allow_replica_migration = false;
     start_cluster(three_voters_among(3));
@@ -128,9 +121,8 @@ START_TEST(without_replica_migration_a_master_does_not_follow_a_larger_shard)
     ck_assert_uint_eq(s.core->slots.owner[0], PEER);
     ck_assert(i_am_master(s.core));
 }
-END_TEST
 
-START_TEST(a_watch_only_master_may_keep_its_slot_and_follows_nobody_after_losing_it)
+TEST(a_watch_only_master_may_keep_its_slot_and_follows_nobody_after_losing_it)
 {
     s.conf.watch_only = true;
     start_cluster(three_voters_among(3));
@@ -140,9 +132,8 @@ START_TEST(a_watch_only_master_may_keep_its_slot_and_follows_nobody_after_losing
     ck_assert_uint_eq(s.core->slots.owner[0], PEER);
     ck_assert(i_am_master(s.core));
 }
-END_TEST
 
-START_TEST(turning_watch_only_cancels_every_import)
+TEST(turning_watch_only_cancels_every_import)
 {
     start_cluster(three_voters_among(3));
     set_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
@@ -151,9 +142,8 @@ START_TEST(turning_watch_only_cancels_every_import)
     command_succeeds((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
 }
-END_TEST
 
-START_TEST(an_import_is_confirmed_at_once_if_too_many_replies_wait_for_the_disk)
+TEST(an_import_is_confirmed_at_once_if_too_many_replies_wait_for_the_disk)
 {
     start_cluster(three_voters_among(3));
     for (int i = 0; i < SAVECONFIGS_MAX; i++)
@@ -163,14 +153,13 @@ START_TEST(an_import_is_confirmed_at_once_if_too_many_replies_wait_for_the_disk)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
     ck_assert_uint_eq(import_source(SLOT), SOURCE);
 }
-END_TEST
 
 static const struct {
     uint64_t master_epoch, sender_epoch;
     bool resumes;
 } promotions[] = {{2, 0, true}, {HIGH_EPOCH, 0, false}, {2, HIGH_EPOCH, false}};
 
-START_TEST(a_replica_resumes_a_promotion_only_for_an_epoch_that_is_new)
+TEST(a_replica_resumes_a_promotion_only_for_an_epoch_that_is_new, .loops = 3)
 {
     struct hs_topo *boot = three_voters_among(4);
 
@@ -186,9 +175,8 @@ START_TEST(a_replica_resumes_a_promotion_only_for_an_epoch_that_is_new)
     ck_assert_uint_eq(s.core->slots.owner[PEER], promotions[_i].resumes ? SELF : PEER);
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SOURCE); /* its epoch is higher */
 }
-END_TEST
 
-START_TEST(an_update_about_a_handshake_is_ignored)
+TEST(an_update_about_a_handshake_is_ignored)
 {
     start_cluster(three_voters_among(3));
     pings(claim_of(PEER, 2, PEER, PEER));
@@ -198,27 +186,5 @@ START_TEST(an_update_about_a_handshake_is_ignored)
                                     claim_of(PEER, 0, SLOT, SLOT).slots));
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SOURCE);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_handover");
-    TCase *tc = tcase_create("handover");
-
-    tcase_add_checked_fixture(tc, prepare_masters, stop);
-    tcase_add_loop_test(tc, a_late_claim_from_the_sources_shard_is_outbid, 0, 2);
-    tcase_add_test(tc, a_claim_after_the_sources_release_wins);
-    tcase_add_loop_test(tc, an_importer_that_may_have_been_replaced_takes_no_new_epoch, 0, 2);
-    tcase_add_test(tc, an_import_continues_when_its_source_wins_the_slot);
-    tcase_add_test(tc, a_relayed_claim_of_a_third_shard_does_not_end_an_import);
-    tcase_add_test(tc, a_source_cannot_release_the_slot_of_another_owner);
-    tcase_add_test(tc, a_migration_follows_the_shard_of_a_demoted_target);
-    tcase_add_test(tc, without_replica_migration_a_master_does_not_follow_a_larger_shard);
-    tcase_add_test(tc, a_watch_only_master_may_keep_its_slot_and_follows_nobody_after_losing_it);
-    tcase_add_test(tc, turning_watch_only_cancels_every_import);
-    tcase_add_test(tc, an_import_is_confirmed_at_once_if_too_many_replies_wait_for_the_disk);
-    tcase_add_loop_test(tc, a_replica_resumes_a_promotion_only_for_an_epoch_that_is_new, 0, 3);
-    tcase_add_test(tc, an_update_about_a_handshake_is_ignored);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_masters, .teardown = stop);

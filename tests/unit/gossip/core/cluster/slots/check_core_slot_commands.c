@@ -81,7 +81,7 @@ static const struct {
     {1 << OTHER | REPLICAS, HS_CMD_OK},
 };
 
-START_TEST(a_master_without_a_majority_and_a_replica_finishes_no_import)
+TEST(a_master_without_a_majority_and_a_replica_finishes_no_import, .loops = ROWS(cases))
 {
     bool done = cases[_i].err == HS_CMD_OK;
 
@@ -92,9 +92,8 @@ START_TEST(a_master_without_a_majority_and_a_replica_finishes_no_import)
     ck_assert_uint_eq(s.core->slots.importing_n, done ? 0 : 1);
     ck_assert_uint_eq(s.core->current_epoch, done ? 8 : 7);
 }
-END_TEST
 
-START_TEST(a_replica_without_a_connection_may_have_been_elected_too)
+TEST(a_replica_without_a_connection_may_have_been_elected_too)
 {
     start(1);
     silence(MASTERS);
@@ -102,10 +101,9 @@ START_TEST(a_replica_without_a_connection_may_have_been_elected_too)
                                      .link_down = cold_of(s.core, REPLICA)->outbound});
     ck_assert_int_eq(finish_import(), HS_CMD_ERR_CUT_OFF);
 }
-END_TEST
 
 /* As cluster_state does, it waits for the majority's news. */
-START_TEST(back_in_the_majority_it_waits_for_the_news)
+TEST(back_in_the_majority_it_waits_for_the_news)
 {
     enum { REJOIN_MS = 5000 };
 
@@ -119,10 +117,9 @@ START_TEST(back_in_the_majority_it_waits_for_the_news)
     solo_tick(&s, TICK_MS);
     ck_assert_int_eq(finish_import(), HS_CMD_OK);
 }
-END_TEST
 
 /* The order waited with the news of a successor, and is read first. */
-START_TEST(who_stood_still_for_a_node_timeout_hears_the_others_first)
+TEST(who_stood_still_for_a_node_timeout_hears_the_others_first, .loops = 3)
 {
     static const struct {
         uint32_t replicas;
@@ -137,17 +134,15 @@ START_TEST(who_stood_still_for_a_node_timeout_hears_the_others_first)
     if (stood[_i].err != HS_CMD_OK)
         ck_assert_int_eq(finish_import(), HS_CMD_OK);
 }
-END_TEST
 
-START_TEST(without_replicas_nobody_can_have_replaced_it)
+TEST(without_replicas_nobody_can_have_replaced_it)
 {
     start(0);
     silence(MASTERS);
     ck_assert_int_eq(finish_import(), HS_CMD_OK);
 }
-END_TEST
 
-START_TEST(a_replica_that_is_gone_for_good_is_forgotten_first)
+TEST(a_replica_that_is_gone_for_good_is_forgotten_first)
 {
     start(1);
     silence(MASTERS | 1 << REPLICA);
@@ -157,10 +152,9 @@ START_TEST(a_replica_that_is_gone_for_good_is_forgotten_first)
         HS_CMD_OK);
     ck_assert_int_eq(finish_import(), HS_CMD_OK);
 }
-END_TEST
 
 /* What redis-cli --cluster fix sends to the masters that are left. */
-START_TEST(slots_that_are_not_imported_are_taken_without_a_majority)
+TEST(slots_that_are_not_imported_are_taken_without_a_majority)
 {
     struct hs_slot_range lost = {OTHER, OTHER};
     struct hs_cmd orders[] = {
@@ -178,9 +172,8 @@ START_TEST(slots_that_are_not_imported_are_taken_without_a_majority)
         ck_assert_int_eq(solo_command(&s, orders[i]), HS_CMD_OK);
     ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n, 4);
 }
-END_TEST
 
-START_TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
+TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
 {
     struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING,
                          .token = 1,
@@ -193,23 +186,5 @@ START_TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
     solo_saved(&s);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core/cmd_slots");
-    TCase *tc = tcase_create("cmd_slots");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, a_master_without_a_majority_and_a_replica_finishes_no_import, 0,
-                        sizeof(cases) / sizeof(cases[0]));
-    tcase_add_test(tc, a_replica_without_a_connection_may_have_been_elected_too);
-    tcase_add_test(tc, back_in_the_majority_it_waits_for_the_news);
-    tcase_add_loop_test(tc, who_stood_still_for_a_node_timeout_hears_the_others_first, 0, 3);
-    tcase_add_test(tc, without_replicas_nobody_can_have_replaced_it);
-    tcase_add_test(tc, a_replica_that_is_gone_for_good_is_forgotten_first);
-    tcase_add_test(tc, slots_that_are_not_imported_are_taken_without_a_majority);
-    tcase_add_test(tc, an_import_is_confirmed_only_when_its_mark_is_saved);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -42,7 +42,7 @@ static bool is_asked(void)
     return (peers[1].got_fleet & HS_FLEET_TEST) != 0;
 }
 
-START_TEST(a_proposal_is_announced_only_after_a_member_has_connected_there)
+TEST(a_proposal_is_announced_only_after_a_member_has_connected_there)
 {
     start_at_home(true);
     order(OTHER, "", true);
@@ -56,9 +56,8 @@ START_TEST(a_proposal_is_announced_only_after_a_member_has_connected_there)
     ck_assert_str_eq(published()->unproven_ip, "");
     ck_assert_int_eq(published()->address_test, HS_TEST_PENDING);
 }
-END_TEST
 
-START_TEST(a_neighbour_is_asked_although_its_last_ping_lacked_the_fleets_mark)
+TEST(a_neighbour_is_asked_although_its_last_ping_lacked_the_fleets_mark)
 {
     start_at_home(false);
     peers[1].fleet = 0;
@@ -67,11 +66,10 @@ START_TEST(a_neighbour_is_asked_although_its_last_ping_lacked_the_fleets_mark)
     run_past_beat(FLUSH_MS);
     ck_assert(is_asked());
 }
-END_TEST
 
 enum { OUTBOUND, STRANGER, SAME_HOST, WITHDRAWN, NO_PROOFS };
 
-START_TEST(other_connections_prove_nothing)
+TEST(other_connections_prove_nothing, .loops = NO_PROOFS)
 {
     start_at_home(true);
     order(OTHER, "", true);
@@ -89,9 +87,8 @@ START_TEST(other_connections_prove_nothing)
     ck_assert_int_eq(is_listed(2), _i != STRANGER);
     ck_assert_str_eq(announced(), HOME);
 }
-END_TEST
 
-START_TEST(the_pause_between_requests_grows_to_ten_timeouts)
+TEST(the_pause_between_requests_grows_to_ten_timeouts)
 {
     start_at_home(true);
     order(OTHER, "", true);
@@ -101,9 +98,8 @@ START_TEST(the_pause_between_requests_grows_to_ten_timeouts)
         ASSERT_AFTER(sooner(k, 10) * TIMEOUT_MS, is_asked());
     }
 }
-END_TEST
 
-START_TEST(without_a_tester_a_member_only_returns_to_the_address_that_it_has_lost)
+TEST(without_a_tester_a_member_only_returns_to_the_address_that_it_has_lost, .loops = 3)
 {
     bool agrees = _i == 0, returns = _i == 1;
 
@@ -119,10 +115,9 @@ START_TEST(without_a_tester_a_member_only_returns_to_the_address_that_it_has_los
                                            : returns ? HS_TEST_PENDING
                                                      : HS_TEST_UNHEARD);
 }
-END_TEST
 
 /* The first choice stands in for the route's source, or is in the other family than the link. */
-START_TEST(a_first_choice_that_nobody_reaches_gives_way_to_a_proven_source)
+TEST(a_first_choice_that_nobody_reaches_gives_way_to_a_proven_source, .loops = 2)
 {
     const char *source = _i == 0 ? HOME : "fd00::1";
 
@@ -142,9 +137,8 @@ START_TEST(a_first_choice_that_nobody_reaches_gives_way_to_a_proven_source)
     connects_to(3, source);
     ck_assert_str_eq(announced(), source);
 }
-END_TEST
 
-START_TEST(a_first_choice_that_a_member_reaches_is_tested_no_further)
+TEST(a_first_choice_that_a_member_reaches_is_tested_no_further)
 {
     start_with(0);
     order(OTHER, HOME, false);
@@ -157,7 +151,6 @@ START_TEST(a_first_choice_that_a_member_reaches_is_tested_no_further)
     ck_assert_str_eq(view()->unproven_ip, "");
     ck_assert_str_eq(announced(), OTHER);
 }
-END_TEST
 
 /* The core has joined through peer 1 from HOME, and no member has connected to the core. */
 static void start_with_candidates(uint32_t n)
@@ -174,7 +167,7 @@ static void start_with_candidates(uint32_t n)
     set_seed(1);
 }
 
-START_TEST(a_source_that_nobody_reaches_gives_way_to_a_proven_candidate)
+TEST(a_source_that_nobody_reaches_gives_way_to_a_proven_candidate)
 {
     start_with_candidates(3);
     RUN_UNTIL(view()->address_test == HS_TEST_UNREACHED);
@@ -185,11 +178,10 @@ START_TEST(a_source_that_nobody_reaches_gives_way_to_a_proven_candidate)
     ck_assert_str_eq(announced(), OTHER);
     ck_assert_str_eq(view()->unproven_ip, "");
 }
-END_TEST
 
 enum { ONE_ADDRESS, ANNOUNCED, ONE_HOST, NO_DOUBTS };
 
-START_TEST(a_member_without_a_choice_or_a_witness_asks_for_no_test)
+TEST(a_member_without_a_choice_or_a_witness_asks_for_no_test, .loops = NO_DOUBTS)
 {
     if (_i == ANNOUNCED)
         strcpy(s.conf.announce_ip, "192.0.2.1");
@@ -202,10 +194,9 @@ START_TEST(a_member_without_a_choice_or_a_witness_asks_for_no_test)
     ck_assert(is_listed(1));
     ck_assert_str_eq(view()->unproven_ip, "");
 }
-END_TEST
 
 /* The peer announces another address than the one at which the core has dialled it. */
-START_TEST(a_link_to_a_saved_address_corrects_a_guess)
+TEST(a_link_to_a_saved_address_corrects_a_guess, .loops = 2)
 {
     peers[1].link_ip = "10.0.0.99";
     start_with(0);
@@ -215,9 +206,8 @@ START_TEST(a_link_to_a_saved_address_corrects_a_guess)
     set_seed(1);
     ck_assert_str_eq(announced(), _i == 1 ? HOME : OTHER);
 }
-END_TEST
 
-START_TEST(only_the_first_outbound_link_corrects_a_guess)
+TEST(only_the_first_outbound_link_corrects_a_guess)
 {
     start_with(0);
     order(OTHER, "", false);
@@ -232,9 +222,8 @@ START_TEST(only_the_first_outbound_link_corrects_a_guess)
     ck_assert(is_listed(2));
     ck_assert_str_eq(announced(), HOME);
 }
-END_TEST
 
-START_TEST(with_a_configured_address_a_proposal_needs_no_proof)
+TEST(with_a_configured_address_a_proposal_needs_no_proof)
 {
     strcpy(s.conf.announce_ip, "192.0.2.1");
     start_at_home(true);
@@ -242,9 +231,8 @@ START_TEST(with_a_configured_address_a_proposal_needs_no_proof)
     ck_assert_str_eq(view()->local_ip, OTHER);
     ck_assert_str_eq(announced(), "192.0.2.1");
 }
-END_TEST
 
-START_TEST(a_node_tests_three_network_addresses_and_only_for_a_member)
+TEST(a_node_tests_three_network_addresses_and_only_for_a_member, .loops = 2)
 {
     static const struct hs_gossip entries[] = {
         {.ip = "127.0.0.1"}, {.ip = "junk"}, {.ip = "10.0.0.7"}, {.ip = "10.0.0.8"}};
@@ -261,9 +249,8 @@ START_TEST(a_node_tests_three_network_addresses_and_only_for_a_member)
     ck_assert_int_eq((peers[asker].got_fleet & HS_FLEET_TEST) != 0, asker == 1);
     ck_assert_str_eq(peers[asker].dialled_ip, asker == 1 ? "10.0.0.7" : "");
 }
-END_TEST
 
-START_TEST(a_proof_counts_after_more_addresses_than_the_table_holds)
+TEST(a_proof_counts_after_more_addresses_than_the_table_holds)
 {
     char ip[HS_IP_LEN];
 
@@ -276,29 +263,5 @@ START_TEST(a_proof_counts_after_more_addresses_than_the_table_holds)
         ck_assert_str_eq(view()->local_ip, ip);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_address_proof");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, a_proposal_is_announced_only_after_a_member_has_connected_there);
-    tcase_add_loop_test(t, other_connections_prove_nothing, 0, NO_PROOFS);
-    tcase_add_test(t, the_pause_between_requests_grows_to_ten_timeouts);
-    tcase_add_loop_test(t, without_a_tester_a_member_only_returns_to_the_address_that_it_has_lost,
-                        0, 3);
-    tcase_add_loop_test(t, a_first_choice_that_nobody_reaches_gives_way_to_a_proven_source, 0, 2);
-    tcase_add_test(t, a_first_choice_that_a_member_reaches_is_tested_no_further);
-    tcase_add_test(t, a_source_that_nobody_reaches_gives_way_to_a_proven_candidate);
-    tcase_add_loop_test(t, a_member_without_a_choice_or_a_witness_asks_for_no_test, 0, NO_DOUBTS);
-    tcase_add_loop_test(t, a_link_to_a_saved_address_corrects_a_guess, 0, 2);
-    tcase_add_test(t, only_the_first_outbound_link_corrects_a_guess);
-    tcase_add_test(t, with_a_configured_address_a_proposal_needs_no_proof);
-    tcase_add_loop_test(t, a_node_tests_three_network_addresses_and_only_for_a_member, 0, 2);
-    tcase_add_test(t, a_proof_counts_after_more_addresses_than_the_table_holds);
-    tcase_add_test(t, a_neighbour_is_asked_although_its_last_ping_lacked_the_fleets_mark);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

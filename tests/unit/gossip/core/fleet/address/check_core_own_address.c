@@ -23,7 +23,7 @@ static const char *announced(void)
     return script.own_ip;
 }
 
-START_TEST(the_configured_address_overrides_the_chosen_address_until_it_is_unset)
+TEST(the_configured_address_overrides_the_chosen_address_until_it_is_unset)
 {
     strcpy(s.conf.announce_ip, "192.0.2.1");
     start_at("10.0.0.5", HS_ADDRESS_BOUND);
@@ -35,18 +35,16 @@ START_TEST(the_configured_address_overrides_the_chosen_address_until_it_is_unset
     ck_assert_str_eq(announced(), "10.0.0.5");
     ck_assert_int_eq(view()->address_source, HS_ADDRESS_BOUND);
 }
-END_TEST
 
-START_TEST(a_configured_host_name_leaves_the_chosen_address)
+TEST(a_configured_host_name_leaves_the_chosen_address)
 {
     strcpy(s.conf.announce_ip, "node-1");
     start_at("10.0.0.5", HS_ADDRESS_BOUND);
     joins(1);
     ck_assert_str_eq(announced(), "10.0.0.5");
 }
-END_TEST
 
-START_TEST(an_address_that_has_left_the_host_stays_until_a_link_shows_another)
+TEST(an_address_that_has_left_the_host_stays_until_a_link_shows_another, .loops = 2)
 {
     start_at("10.0.0.5", HS_ADDRESS_BOUND);
     joins(1);
@@ -58,26 +56,23 @@ START_TEST(an_address_that_has_left_the_host_stays_until_a_link_shows_another)
     ck_assert_str_eq(announced(), peers[3].local_ip);
     ck_assert_int_eq(view()->address_source, HS_ADDRESS_LINKED);
 }
-END_TEST
 
-START_TEST(a_loopback_address_may_replace_another_loopback_address)
+TEST(a_loopback_address_may_replace_another_loopback_address)
 {
     start_at("127.0.0.1", HS_ADDRESS_BOUND);
     joins(1);
     choose("127.0.0.2", HS_ADDRESS_BOUND);
     ck_assert_str_eq(announced(), "127.0.0.2");
 }
-END_TEST
 
-START_TEST(a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound)
+TEST(a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound, .loops = 2)
 {
     start_at("127.0.0.1", _i == 0 ? HS_ADDRESS_ROUTED : HS_ADDRESS_BOUND);
     joins(1);
     ck_assert_str_eq(announced(), _i == 0 ? peers[1].local_ip : "127.0.0.1");
 }
-END_TEST
 
-START_TEST(a_routed_loopback_address_needs_no_proof)
+TEST(a_routed_loopback_address_needs_no_proof)
 {
     peers[1].local_ip = "127.0.0.1";
     start_at("127.0.0.1", HS_ADDRESS_ROUTED);
@@ -85,9 +80,8 @@ START_TEST(a_routed_loopback_address_needs_no_proof)
     run(4 * BEAT_MS);
     ck_assert_uint_eq(peers[1].dials_n, 0);
 }
-END_TEST
 
-START_TEST(only_an_outbound_link_corrects_a_routed_address)
+TEST(only_an_outbound_link_corrects_a_routed_address)
 {
     start_at("10.0.0.5", HS_ADDRESS_ROUTED);
     joins(1);
@@ -96,18 +90,16 @@ START_TEST(only_an_outbound_link_corrects_a_routed_address)
     ck_assert_uint_eq(peers[1].dials_n, 1);
     ck_assert_str_eq(announced(), peers[1].local_ip);
 }
-END_TEST
 
-START_TEST(a_link_with_an_unknown_or_link_local_address_proves_nothing)
+TEST(a_link_with_an_unknown_or_link_local_address_proves_nothing, .loops = 3)
 {
     peers[1].local_ip = _i == 0 ? "" : _i == 1 ? "fe80::1" : "127.0.0.1";
     start_at("10.0.0.5", HS_ADDRESS_ROUTED);
     set_seed(1);
     ck_assert_str_eq(announced(), "10.0.0.5");
 }
-END_TEST
 
-START_TEST(a_link_from_the_routed_address_leaves_the_chosen_address)
+TEST(a_link_from_the_routed_address_leaves_the_chosen_address)
 {
     struct hs_cmd cmd = {
         .type = HS_CMD_ADDRESS, .address.source = HS_ADDRESS_ROUTED, .address.ip = "10.0.0.5"};
@@ -121,9 +113,8 @@ START_TEST(a_link_from_the_routed_address_leaves_the_chosen_address)
     ck_assert_int_eq(s.core->fleet.address.standing, ADDRESS_ASSUMED);
     ck_assert_str_eq(announced(), "10.0.0.5");
 }
-END_TEST
 
-START_TEST(only_a_link_to_the_announced_address_of_a_member_corrects_a_guess)
+TEST(only_a_link_to_the_announced_address_of_a_member_corrects_a_guess, .loops = 2)
 {
     peers[1].ip = _i == 0 ? "fd00::9" : "10.0.0.9";
     peers[1].link_ip = "fd00::9";
@@ -134,9 +125,8 @@ START_TEST(only_a_link_to_the_announced_address_of_a_member_corrects_a_guess)
     ck_assert(is_listed(1));
     ck_assert_str_eq(announced(), _i == 0 ? "fd00::1" : "10.0.0.5");
 }
-END_TEST
 
-START_TEST(a_new_address_is_shown_and_saved_and_its_loss_is_published)
+TEST(a_new_address_is_shown_and_saved_and_its_loss_is_published)
 {
     start_with(0);
     uint32_t saves_n = script.saves_n;
@@ -148,27 +138,5 @@ START_TEST(a_new_address_is_shown_and_saved_and_its_loss_is_published)
     choose("", HS_ADDRESS_NONE);
     ck_assert_int_eq(published()->address_source, HS_ADDRESS_NONE);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_own_address");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, the_configured_address_overrides_the_chosen_address_until_it_is_unset);
-    tcase_add_loop_test(t, an_address_that_has_left_the_host_stays_until_a_link_shows_another, 0,
-                        2);
-    tcase_add_test(t, a_loopback_address_may_replace_another_loopback_address);
-    tcase_add_loop_test(t, a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound,
-                        0, 2);
-    tcase_add_test(t, a_configured_host_name_leaves_the_chosen_address);
-    tcase_add_test(t, a_routed_loopback_address_needs_no_proof);
-    tcase_add_test(t, only_an_outbound_link_corrects_a_routed_address);
-    tcase_add_loop_test(t, a_link_with_an_unknown_or_link_local_address_proves_nothing, 0, 3);
-    tcase_add_test(t, a_link_from_the_routed_address_leaves_the_chosen_address);
-    tcase_add_test(t, a_new_address_is_shown_and_saved_and_its_loss_is_published);
-    tcase_add_loop_test(t, only_a_link_to_the_announced_address_of_a_member_corrects_a_guess, 0, 2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

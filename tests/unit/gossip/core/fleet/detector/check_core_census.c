@@ -8,7 +8,7 @@
 
 enum { RECOVERY_MS = 2 * TIMEOUT_MS, UNCONFIRMED_MS = 3 * TIMEOUT_MS };
 
-START_TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
+TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
 {
     start_calm(9);
     suspect(2, 2);
@@ -18,9 +18,8 @@ START_TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
     ck_assert_int_eq(state_of(2), HS_MEMBER_PFAIL);
     ck_assert(!shown(2)->is_kept);
 }
-END_TEST
 
-START_TEST(a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after)
+TEST(a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after, .loops = 2)
 {
     enum { TOGETHER_MS = 2 * TIMEOUT_MS };
     bool is_later = _i == 1;
@@ -34,9 +33,8 @@ START_TEST(a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after)
     ck_assert_int_eq(shown(2)->is_kept, !is_later);
     ck_assert(shown(8)->is_kept);
 }
-END_TEST
 
-START_TEST(a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers)
+TEST(a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers)
 {
     start_calm(7);
     suspect(3, 7);
@@ -49,9 +47,8 @@ START_TEST(a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_obs
     ck_assert_uint_eq(fleet_quorum(s.core, core_index_find(s.core, id_of(2))), 2);
     ck_assert_uint_eq(fleet_quorum(s.core, core_index_find(s.core, id_of(7))), 3);
 }
-END_TEST
 
-START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
+TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
 {
     start_calm(3);
     for (uint32_t i = 4; i <= 8; i++) {
@@ -65,9 +62,8 @@ START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
     ck_assert_int_eq(state_of(2), HS_MEMBER_PFAIL);
     ck_assert(!shown(2)->is_kept);
 }
-END_TEST
 
-START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
+TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
 {
     start_calm(8);
     suspect(4, 8);
@@ -78,9 +74,8 @@ START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
     run(2 * BEAT_MS);
     ck_assert(!shown(8)->is_kept);
 }
-END_TEST
 
-START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
+TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, .loops = 2)
 {
     bool was_cut_off = _i == 1;
 
@@ -92,9 +87,8 @@ START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
     run(1);
     ck_assert_int_eq(state_of(2), HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node)
+TEST(a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node, .loops = 2)
 {
     bool has_refuted = _i == 1;
 
@@ -109,10 +103,9 @@ START_TEST(a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node)
     mesh_frame(peers[1].in, 0);
     ASSERT_AFTER(has_refuted ? UNCONFIRMED_MS : 0, state_of(9) == HS_MEMBER_FAIL);
 }
-END_TEST
 
 /* The core remembers the peers 11 to 14, which are gone. Other peers join the core. */
-START_TEST(present_members_count_against_remembered_members)
+TEST(present_members_count_against_remembered_members, .loops = 2)
 {
     enum { REMEMBERED = 4, FOUNDING_MS = 5000 };
     uint32_t present_n = REMEMBERED - 1 + (uint32_t)_i;
@@ -131,7 +124,6 @@ START_TEST(present_members_count_against_remembered_members)
     run(FOUNDING_MS + BEAT_MS);
     ck_assert_int_eq(view()->has_list, present_n == REMEMBERED);
 }
-END_TEST
 
 /* Every suspect keeps answering the core. */
 static const struct {
@@ -145,7 +137,7 @@ static const struct {
              {8, 5, 2500, .is_kept = true, .lag_ms = 120},
              {2, 1, 5500, .has_crashed_member = true, .lag_ms = 120}};
 
-START_TEST(the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay)
+TEST(the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay, .loops = 2 * ROWS(waits))
 {
     int row = _i / 2, has_lag = _i % 2;
 
@@ -159,9 +151,8 @@ START_TEST(the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay)
     ASSERT_AFTER(1 + has_lag * waits[row].lag_ms, state_of(1) == HS_MEMBER_PFAIL);
     ck_assert_int_eq(shown(1)->is_kept, waits[row].is_kept);
 }
-END_TEST
 
-START_TEST(a_suspicion_counts_towards_a_minority_only_after_a_beat)
+TEST(a_suspicion_counts_towards_a_minority_only_after_a_beat, .loops = 2)
 {
     start_calm(8);
     suspect(5, 8);
@@ -170,9 +161,8 @@ START_TEST(a_suspicion_counts_towards_a_minority_only_after_a_beat)
     ASSERT_AFTER(1001 - _i, state_of(8) == HS_MEMBER_PFAIL);
     ck_assert_int_eq(shown(8)->is_kept, _i == 0);
 }
-END_TEST
 
-START_TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
+TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
 {
     start_calm(8);
     suspect(4, 8);
@@ -182,7 +172,6 @@ START_TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
     ASSERT_AFTER(KEEP_MS - TIMEOUT_MS, !published_node(8)->is_kept);
     ck_assert_int_eq(shown(8)->pfail_ms, pfail_ms);
 }
-END_TEST
 
 static uint32_t confirmations_after(int64_t ms)
 {
@@ -191,16 +180,15 @@ static uint32_t confirmations_after(int64_t ms)
     return view()->confirmations;
 }
 
-START_TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts)
+TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts)
 {
     start_calm(2);
     suspect(2, 2);
     ck_assert_uint_eq(confirmations_after(2 * TIMEOUT_MS), 3);
     ck_assert_uint_eq(confirmations_after(1), 2);
 }
-END_TEST
 
-START_TEST(an_unstable_member_is_a_possible_observer_unless_it_is_suspected)
+TEST(an_unstable_member_is_a_possible_observer_unless_it_is_suspected)
 {
     peers[1].life.hold_s = 60;
     start_with(1);
@@ -214,9 +202,8 @@ START_TEST(an_unstable_member_is_a_possible_observer_unless_it_is_suspected)
     suspect(2, 2);
     ck_assert_uint_eq(fleet_trusted_n(s.core), 2);
 }
-END_TEST
 
-START_TEST(old_losses_that_arrive_in_any_order_are_no_possible_observers)
+TEST(old_losses_that_arrive_in_any_order_are_no_possible_observers)
 {
     static const uint32_t down_ms[] = {8000, 10000, 9000, 12000, 7000, 11000};
 
@@ -228,7 +215,6 @@ START_TEST(old_losses_that_arrive_in_any_order_are_no_possible_observers)
     }
     ck_assert_uint_eq(view()->confirmations, 2);
 }
-END_TEST
 
 /* ---- nodes.conf ---- */
 
@@ -240,7 +226,7 @@ static bool is_saved_as_failed(uint32_t i)
     return (snapshot->nodes[ix].flags & HS_NODE_FAIL) != 0;
 }
 
-START_TEST(nodes_conf_has_the_16_living_members_that_follow_this_node)
+TEST(nodes_conf_has_the_16_living_members_that_follow_this_node)
 {
     start_with(1);
     failed_record_arrives(2, 0);
@@ -253,9 +239,8 @@ START_TEST(nodes_conf_has_the_16_living_members_that_follow_this_node)
     ck_assert_str_eq(t->nodes[1].ip, "10.0.0.9");
     ck_assert(t->nodes[1].port == 7000 && t->nodes[1].tls_port == 0);
 }
-END_TEST
 
-START_TEST(nodes_conf_counts_a_kept_member_as_alive)
+TEST(nodes_conf_counts_a_kept_member_as_alive)
 {
     start_calm(8);
     failed_record_arrives(9, 0);
@@ -264,9 +249,8 @@ START_TEST(nodes_conf_counts_a_kept_member_as_alive)
     ck_assert(shown(8)->is_kept);
     ck_assert(!is_saved_as_failed(1) && !is_saved_as_failed(8) && is_saved_as_failed(9));
 }
-END_TEST
 
-START_TEST(nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete)
+TEST(nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete)
 {
     silence(1, 1);
     start_from(nodes_conf(1));
@@ -274,9 +258,8 @@ START_TEST(nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete)
     joins(2);
     ck_assert(is_saved_as_failed(1));
 }
-END_TEST
 
-START_TEST(each_mass_loss_gets_the_whole_hold_time)
+TEST(each_mass_loss_gets_the_whole_hold_time)
 {
     start_calm(9);
     suspect(2, 2);
@@ -287,9 +270,8 @@ START_TEST(each_mass_loss_gets_the_whole_hold_time)
     run(BEAT_MS); /* the next review */
     ck_assert(!shown(9)->is_kept);
 }
-END_TEST
 
-START_TEST(a_verdict_that_reaches_a_minority_waits_for_the_refutation)
+TEST(a_verdict_that_reaches_a_minority_waits_for_the_refutation, .loops = 2)
 {
     bool is_minority = _i == 1;
 
@@ -301,34 +283,5 @@ START_TEST(a_verdict_that_reaches_a_minority_waits_for_the_refutation)
     status_arrives(2, HS_MESH_FAIL);
     ASSERT_AFTER(is_minority ? UNCONFIRMED_MS - 2 * BEAT_MS : 0, state_of(2) == HS_MEMBER_FAIL);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_census");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, a_suspect_without_a_verdict_leaves_after_three_timeouts);
-    tcase_add_loop_test(t, a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after, 0, 2);
-    tcase_add_test(t, a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers);
-    tcase_add_test(t, a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives);
-    tcase_add_test(t, a_kept_member_leaves_two_timeouts_after_most_members_have_returned);
-    tcase_add_loop_test(t, a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, 0, 2);
-    tcase_add_loop_test(t, a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node, 0, 2);
-    tcase_add_loop_test(t, present_members_count_against_remembered_members, 0, 2);
-    tcase_add_loop_test(t, the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay, 0,
-                        2 * ROWS(waits));
-    tcase_add_loop_test(t, a_suspicion_counts_towards_a_minority_only_after_a_beat, 0, 2);
-    tcase_add_test(t, a_kept_member_leaves_the_answers_when_the_hold_time_ends);
-    tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts);
-    tcase_add_test(t, an_unstable_member_is_a_possible_observer_unless_it_is_suspected);
-    tcase_add_test(t, old_losses_that_arrive_in_any_order_are_no_possible_observers);
-    tcase_add_test(t, nodes_conf_has_the_16_living_members_that_follow_this_node);
-    tcase_add_test(t, nodes_conf_counts_a_kept_member_as_alive);
-    tcase_add_test(t, nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete);
-    tcase_add_test(t, each_mass_loss_gets_the_whole_hold_time);
-    tcase_add_loop_test(t, a_verdict_that_reaches_a_minority_waits_for_the_refutation, 0, 2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -46,7 +46,8 @@ static const struct {
     uint32_t missing_n, round_beats;
 } rounds[] = {{1, 3}, {96, 3}, {97, 4}, {190, 6}};
 
-START_TEST(a_round_dials_each_missing_member_once_and_takes_three_beats_or_one_for_every_32)
+TEST(a_round_dials_each_missing_member_once_and_takes_three_beats_or_one_for_every_32,
+     .loops = ROWS(rounds))
 {
     uint32_t last = 1 + rounds[_i].missing_n, before[MEMBERS_MAX];
 
@@ -59,10 +60,9 @@ START_TEST(a_round_dials_each_missing_member_once_and_takes_three_beats_or_one_f
     for (uint32_t i = 2; i <= last; i++)
         ck_assert_uint_eq(peers[i].dials_n - before[i], 2);
 }
-END_TEST
 
 /* The core comes after peer 9 in ID order. */
-START_TEST(a_node_dials_no_member_that_has_left_or_that_precedes_another_trusted_member)
+TEST(a_node_dials_no_member_that_has_left_or_that_precedes_another_trusted_member)
 {
     start_calm(1);
     for (uint32_t i = 2; i <= 9; i++) {
@@ -77,9 +77,8 @@ START_TEST(a_node_dials_no_member_that_has_left_or_that_precedes_another_trusted
         if (i != 5)
             ck_assert_uint_eq(peers[i].dials_n, i > 5 && i != 8);
 }
-END_TEST
 
-START_TEST(a_split_member_that_was_unstable_is_dialled_and_counts_as_a_missing_seed)
+TEST(a_split_member_that_was_unstable_is_dialled_and_counts_as_a_missing_seed)
 {
     enum { SEED = 2, LAST = 9 };
 
@@ -97,19 +96,5 @@ START_TEST(a_split_member_that_was_unstable_is_dialled_and_counts_as_a_missing_s
     run_beats(10);
     ck_assert_uint_gt(COUNTER(handshakes), attempts_n);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_healing");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_loop_test(
-        t, a_round_dials_each_missing_member_once_and_takes_three_beats_or_one_for_every_32, 0,
-        ROWS(rounds));
-    tcase_add_test(t, a_node_dials_no_member_that_has_left_or_that_precedes_another_trusted_member);
-    tcase_add_test(t, a_split_member_that_was_unstable_is_dialled_and_counts_as_a_missing_seed);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -44,7 +44,7 @@ static const struct {
               {FREE_MS + 1, 7 * TIMEOUT_MS, SERIES, 0, true},
               {FREE_MS + 1, 10 * TIMEOUT_MS, SERIES, 0, false}};
 
-START_TEST(floods_on_a_contended_host_give_replies_five_beats_more)
+TEST(floods_on_a_contended_host_give_replies_five_beats_more, .loops = ROWS(alarms))
 {
     wait_for_cpu(alarms[_i].waits_n, alarms[_i].late_ms);
     for (uint32_t k = 0; k < alarms[_i].joins_n; k++)
@@ -57,9 +57,8 @@ START_TEST(floods_on_a_contended_host_give_replies_five_beats_more)
     RUN_UNTIL(s.core->hot[ix_of(peer)].ping_sent != 0);
     ASSERT_AFTER((1 + 5 * alarms[_i].is_patient) * BEAT_MS, COUNTER(mesh_suspicions) > 0);
 }
-END_TEST
 
-START_TEST(a_series_of_waits_ends_after_three_timeouts)
+TEST(a_series_of_waits_ends_after_three_timeouts)
 {
     wait_for_cpu(SERIES, FREE_MS);
     run(3 * TIMEOUT_MS - 1);
@@ -69,9 +68,8 @@ START_TEST(a_series_of_waits_ends_after_three_timeouts)
     wait_for_cpu(1, FREE_MS);
     ck_assert(!core_delay_recurs(s.core));
 }
-END_TEST
 
-START_TEST(a_dial_of_a_silent_host_gets_no_more_time)
+TEST(a_dial_of_a_silent_host_gets_no_more_time)
 {
     wait_for_cpu(SERIES, FREE_MS + 1);
     hear_false_alarm();
@@ -82,10 +80,9 @@ START_TEST(a_dial_of_a_silent_host_gets_no_more_time)
     RUN_UNTIL(s.core->hot[ix_of(joiner)].ping_sent != 0);
     ASSERT_AFTER(BEAT_MS, COUNTER(mesh_suspicions) > 0);
 }
-END_TEST
 
 /* Each update is due just after a flush. */
-START_TEST(only_a_contended_member_pauses_routine_updates_for_a_timeout)
+TEST(only_a_contended_member_pauses_routine_updates_for_a_timeout, .loops = 2)
 {
     wait_for_cpu(SERIES, FREE_MS + _i);
     hear_false_alarm();
@@ -95,10 +92,9 @@ START_TEST(only_a_contended_member_pauses_routine_updates_for_a_timeout)
     }
     ck_assert_int_eq(s.core->mesh.routine.pause_ms, _i == 0 ? 20 : TIMEOUT_MS);
 }
-END_TEST
 
 /* The hashes of the scripted peers always differ. */
-START_TEST(a_contended_member_repeats_a_futile_summary_less_often)
+TEST(a_contended_member_repeats_a_futile_summary_less_often, .loops = 2)
 {
     wait_for_cpu(SERIES, FREE_MS + _i);
     hear_false_alarm();
@@ -110,7 +106,6 @@ START_TEST(a_contended_member_repeats_a_futile_summary_less_often)
     }
     ck_assert_int_eq(script.waited_ms, _i == 0 ? 5 * BEAT_MS : 17 * BEAT_MS);
 }
-END_TEST
 
 static const struct {
     int64_t pause_ms;
@@ -119,7 +114,7 @@ static const struct {
 } turns[] = {
     {0, SERIES - 1, false}, {TICK_MS, SERIES, false}, {HS_HANDSHAKE_START_MS, SERIES, true}};
 
-START_TEST(a_starved_member_dials_one_peer_at_a_time)
+TEST(a_starved_member_dials_one_peer_at_a_time, .loops = ROWS(turns))
 {
     uint32_t first = MEMBERS - 1, second = MEMBERS;
 
@@ -132,21 +127,5 @@ START_TEST(a_starved_member_dials_one_peer_at_a_time)
     fleet_want(s.core, ix_of(second), KEEP_MS);
     ASSERT_AFTER(later(turns[_i].pause_ms, 1), peers[second].dials_n > 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_contention");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_loop_test(t, floods_on_a_contended_host_give_replies_five_beats_more, 0,
-                        ROWS(alarms));
-    tcase_add_test(t, a_series_of_waits_ends_after_three_timeouts);
-    tcase_add_test(t, a_dial_of_a_silent_host_gets_no_more_time);
-    tcase_add_loop_test(t, only_a_contended_member_pauses_routine_updates_for_a_timeout, 0, 2);
-    tcase_add_loop_test(t, a_contended_member_repeats_a_futile_summary_less_often, 0, 2);
-    tcase_add_loop_test(t, a_starved_member_dials_one_peer_at_a_time, 0, ROWS(turns));
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -32,14 +32,13 @@ static void join_burst(void)
     run(s.core->mesh.routine.at - s.now.mono.ms);
 }
 
-START_TEST(a_join_burst_paces_the_records_of_new_members)
+TEST(a_join_burst_paces_the_records_of_new_members)
 {
     join_burst();
     ck_assert(!is_relayed_within(joiner, BATCH_MS + 1));
 }
-END_TEST
 
-START_TEST(steady_joins_are_not_paced)
+TEST(steady_joins_are_not_paced)
 {
     for (int i = 0; i < BURST_JOINS; i++) {
         run(BEAT_MS / 2);
@@ -47,9 +46,8 @@ START_TEST(steady_joins_are_not_paced)
         ck_assert_int_eq(s.core->mesh.routine.pause_ms, BATCH_MS);
     }
 }
-END_TEST
 
-START_TEST(a_join_burst_delays_no_change_of_a_listed_member)
+TEST(a_join_burst_delays_no_change_of_a_listed_member)
 {
     join_burst();
     peers[3].services = "web 80 0\n"; /* a first instance */
@@ -58,25 +56,22 @@ START_TEST(a_join_burst_delays_no_change_of_a_listed_member)
     peers[3].version += 2;
     ck_assert(is_relayed_within(3, BATCH_MS));
 }
-END_TEST
 
-START_TEST(news_waits_only_for_the_flush_that_would_relay_it)
+TEST(news_waits_only_for_the_flush_that_would_relay_it)
 {
     ck_assert_int_le(hs_core_news_at(s.core).ms, s.now.mono.ms);
     peers[3].version += 2;
     ck_assert(is_relayed_within(3, 0));
     ck_assert_int_eq(hs_core_news_at(s.core).ms, s.now.mono.ms + BATCH_MS);
 }
-END_TEST
 
-START_TEST(a_join_burst_extends_no_timeout)
+TEST(a_join_burst_extends_no_timeout)
 {
     join_burst();
     ck_assert_int_eq(core_mesh_timeout_ms(s.core), BEAT_MS);
 }
-END_TEST
 
-START_TEST(the_age_of_a_listed_members_change_is_measured)
+TEST(the_age_of_a_listed_members_change_is_measured)
 {
     const struct hs_histogram *ages = hs_core_histogram(s.core, HS_CORE_CHANGE_AGE_MS);
 
@@ -91,9 +86,8 @@ START_TEST(the_age_of_a_listed_members_change_is_measured)
     ck_assert_uint_eq(ages->sum, 250);
     ck_assert_uint_eq(ages->buckets[0], 1);
 }
-END_TEST
 
-START_TEST(more_than_three_joins_in_a_beat_start_a_join_burst_that_lasts_five_beats)
+TEST(more_than_three_joins_in_a_beat_start_a_join_burst_that_lasts_five_beats)
 {
     run_past_beat(0);
     records_arrive(FIRST_JOINER, FIRST_JOINER + 2);
@@ -101,9 +95,8 @@ START_TEST(more_than_three_joins_in_a_beat_start_a_join_burst_that_lasts_five_be
     record_arrives(FIRST_JOINER + 3);
     ASSERT_AFTER(BEAT_MS + 5000, !core_fleet_has_join_burst(s.core));
 }
-END_TEST
 
-START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
+TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal, .loops = 2)
 {
     run(5 * BEAT_MS);
     silence(1, 3);
@@ -114,7 +107,6 @@ START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
     run(FLUSH_MS);
     ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], _i == 0);
 }
-END_TEST
 
 /* ---- the score and the delay, which extend every timeout ---- */
 
@@ -124,7 +116,7 @@ static uint8_t flags_of_reply(void)
     return peers[1].got_flags & (HS_MESH_WANTS_REPLY | HS_MESH_UNHEALTHY);
 }
 
-START_TEST(a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1)
+TEST(a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1)
 {
     for (int64_t k = 1; k <= 9; k++) {
         fleet_score(s.core, SCORE_MISSED + SCORE_ANSWERED);
@@ -139,13 +131,12 @@ START_TEST(a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1)
     }
     ck_assert_uint_eq(COUNTER(fleet_unhealthy), 1);
 }
-END_TEST
 
 static const struct {
     int64_t late_ms, margin_ms;
 } delays[] = {{50, 0}, {410, 4320}, {2000, 4500}};
 
-START_TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_second)
+TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_second, .loops = ROWS(delays))
 {
     stall_past_tick(delays[_i].late_ms);
     mesh_frame(peers[1].in, 0);
@@ -154,18 +145,16 @@ START_TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_seco
     mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 12 * 5 / 6 * 12);
 }
-END_TEST
 
-START_TEST(each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout)
+TEST(each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout)
 {
     for (int64_t k = 1; k <= 5; k++) {
         core_fleet_lagged(s.core, TIMEOUT_MS);
         ck_assert_int_eq(s.core->delay.ms, sooner(k, 4) * TIMEOUT_MS / 8);
     }
 }
-END_TEST
 
-START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
+TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, .loops = 2)
 {
     core_fleet_lagged(s.core, 50 + BEAT_MS / 12 + _i);
     ck_assert(!view()->is_unhealthy);
@@ -173,9 +162,8 @@ START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
     run(1000);
     ck_assert_uint_eq(flags_of_reply(), 0);
 }
-END_TEST
 
-START_TEST(a_member_offers_no_list_while_it_holds_back_a_change_of_its_record)
+TEST(a_member_offers_no_list_while_it_holds_back_a_change_of_its_record)
 {
     silence(1, 3);
     RUN_UNTIL(view()->is_unhealthy);
@@ -192,28 +180,5 @@ START_TEST(a_member_offers_no_list_while_it_holds_back_a_change_of_its_record)
     ck_assert_int_ge(script.waited_ms, BEAT_MS);
     ck_assert_int_le(script.waited_ms, 2 * BEAT_MS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_growth");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, a_join_burst_paces_the_records_of_new_members);
-    tcase_add_test(t, steady_joins_are_not_paced);
-    tcase_add_test(t, a_join_burst_delays_no_change_of_a_listed_member);
-    tcase_add_test(t, news_waits_only_for_the_flush_that_would_relay_it);
-    tcase_add_test(t, a_join_burst_extends_no_timeout);
-    tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
-    tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_join_burst_that_lasts_five_beats);
-    tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
-    tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
-    tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_second,
-                        0, ROWS(delays));
-    tcase_add_test(t, each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout);
-    tcase_add_loop_test(t, a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, 0, 2);
-    tcase_add_test(t, a_member_offers_no_list_while_it_holds_back_a_change_of_its_record);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

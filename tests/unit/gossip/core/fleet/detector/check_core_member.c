@@ -5,7 +5,7 @@
 
 #include <signal.h>
 
-START_TEST(a_suspicion_alone_takes_no_member_out_of_service)
+TEST(a_suspicion_alone_takes_no_member_out_of_service)
 {
     enum member_state state = member_next(MEMBER_ALIVE, MEMBER_IS_SUSPECTED);
 
@@ -14,9 +14,8 @@ START_TEST(a_suspicion_alone_takes_no_member_out_of_service)
     ck_assert(!member_is_in_service(member_next(state, MEMBER_IS_OVERDUE)));
     ck_assert_int_eq(member_next(state, MEMBER_HAS_FAILED), MEMBER_FAILED);
 }
-END_TEST
 
-START_TEST(only_a_steady_or_restarting_member_returns_to_service)
+TEST(only_a_steady_or_restarting_member_returns_to_service, .loops = MEMBER_STATES)
 {
     enum member_state state = (enum member_state)_i;
     int last =
@@ -28,21 +27,8 @@ START_TEST(only_a_steady_or_restarting_member_returns_to_service)
     ck_assert_int_eq(member_next(state, MEMBER_IS_STEADY), MEMBER_ALIVE);
     ck_assert_int_eq(member_next(state, MEMBER_LEAVES), MEMBER_LEFT);
 }
-END_TEST
 
-START_TEST(a_verdict_without_a_suspicion_is_a_bug)
+TEST(a_verdict_without_a_suspicion_is_a_bug, .signal = SIGABRT)
 {
     member_next(MEMBER_ALIVE, MEMBER_HAS_FAILED);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("core_member");
-    TCase *t = tcase_create("all");
-    tcase_add_test(t, a_suspicion_alone_takes_no_member_out_of_service);
-    tcase_add_loop_test(t, only_a_steady_or_restarting_member_returns_to_service, 0, MEMBER_STATES);
-    tcase_add_test_raise_signal(t, a_verdict_without_a_suspicion_is_a_bug, SIGABRT);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

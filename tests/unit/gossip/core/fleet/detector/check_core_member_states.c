@@ -19,7 +19,7 @@ static void take_down(enum way_down way)
         RUN_UNTIL(hs_topo_member_state(published_node(PEER)) != HS_MEMBER_OK);
 }
 
-START_TEST(a_return_is_noted_according_to_the_state_that_it_ends)
+TEST(a_return_is_noted_according_to_the_state_that_it_ends, .loops = WAYS)
 {
     bool had_ended = _i == FAILED || _i == LEFT, was_pfail = _i == OVERDUE || _i == HELD;
 
@@ -39,9 +39,8 @@ START_TEST(a_return_is_noted_according_to_the_state_that_it_ends)
         ck_assert_int_eq(script.last_notes[HS_NOTE_FAIL_CLEARED].note.number, 0);
     }
 }
-END_TEST
 
-START_TEST(a_flag_is_dated_and_saved_when_it_is_set)
+TEST(a_flag_is_dated_and_saved_when_it_is_set, .loops = 2)
 {
     start_calm(4);
     uint32_t saves_n = script.saves_n;
@@ -56,9 +55,8 @@ START_TEST(a_flag_is_dated_and_saved_when_it_is_set)
     ck_assert_int_eq(shown(PEER)->pfail_ms, _i == 0 ? set_ms : 0);
     ck_assert_int_eq(shown(PEER)->fail_ms, _i == 0 ? 0 : set_ms);
 }
-END_TEST
 
-START_TEST(a_suspicion_changes_no_snapshot)
+TEST(a_suspicion_changes_no_snapshot)
 {
     start_calm(4);
     uint64_t version = hs_core_version(s.core);
@@ -66,18 +64,16 @@ START_TEST(a_suspicion_changes_no_snapshot)
     suspect(PEER, PEER);
     ck_assert_uint_eq(hs_core_version(s.core), version);
 }
-END_TEST
 
-START_TEST(a_replica_stays_a_replica_when_it_is_suspected)
+TEST(a_replica_stays_a_replica_when_it_is_suspected)
 {
     peers[PEER].master = 1;
     start_with(4);
     suspect(PEER, PEER);
     ck_assert_uint_eq(shown(PEER)->flags & (HS_NODE_MASTER | HS_NODE_SLAVE), HS_NODE_SLAVE);
 }
-END_TEST
 
-START_TEST(a_verdict_is_sudden_unless_the_current_record_is_gone)
+TEST(a_verdict_is_sudden_unless_the_current_record_is_gone, .loops = 2)
 {
     bool has_refuted = _i == 1;
 
@@ -88,9 +84,8 @@ START_TEST(a_verdict_is_sudden_unless_the_current_record_is_gone)
     status_arrives(PEER, HS_MESH_FAIL);
     ASSERT_AFTER(has_refuted ? 1500 : 0, state_of(PEER) == HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(a_verdict_applies_on_arrival_from_one_and_a_half_beats_after_the_suspicion)
+TEST(a_verdict_applies_on_arrival_from_one_and_a_half_beats_after_the_suspicion, .loops = 2)
 {
     start_calm(4);
     suspect(PEER, PEER);
@@ -98,7 +93,6 @@ START_TEST(a_verdict_applies_on_arrival_from_one_and_a_half_beats_after_the_susp
     status_arrives(PEER, HS_MESH_FAIL);
     ck_assert_int_eq(state_of(PEER), _i == 0 ? HS_MEMBER_OK : HS_MEMBER_FAIL);
 }
-END_TEST
 
 static const struct {
     enum hs_mesh_status status;
@@ -108,7 +102,8 @@ static const struct {
                 {HS_MESH_SUSPECT, 3000, HS_MEMBER_PFAIL},
                 {HS_MESH_FAIL, 0, HS_MEMBER_FAIL}};
 
-START_TEST(a_new_member_gets_no_traffic_if_it_has_failed_or_was_suspected_for_a_timeout)
+TEST(a_new_member_gets_no_traffic_if_it_has_failed_or_was_suspected_for_a_timeout,
+     .loops = ROWS(arrivals))
 {
     start_calm(1);
     add_record(PEER);
@@ -118,9 +113,8 @@ START_TEST(a_new_member_gets_no_traffic_if_it_has_failed_or_was_suspected_for_a_
     if (arrivals[_i].state != HS_MEMBER_OK)
         ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].note.number, arrivals[_i].down_ms);
 }
-END_TEST
 
-START_TEST(a_stub_ends_the_suspicion_of_a_member)
+TEST(a_stub_ends_the_suspicion_of_a_member)
 {
     start_calm(4);
     suspect(PEER, PEER);
@@ -128,9 +122,8 @@ START_TEST(a_stub_ends_the_suspicion_of_a_member)
     record_arrives(PEER);
     ck_assert_uint_eq(s.core->fleet.suspects_n, 0);
 }
-END_TEST
 
-START_TEST(a_member_shows_the_hold_and_the_throttle_of_its_record)
+TEST(a_member_shows_the_hold_and_the_throttle_of_its_record, .loops = 3)
 {
     start_with(PEER);
     peers[PEER].life.hold_s = (uint16_t)_i;
@@ -140,7 +133,6 @@ START_TEST(a_member_shows_the_hold_and_the_throttle_of_its_record)
     ck_assert_int_eq(shown(PEER)->steady_ms, _i == 0 ? 0 : 1700000009000 + (int64_t)_i * 1000);
     ck_assert(shown(PEER)->is_throttled && !shown(SELF)->is_throttled);
 }
-END_TEST
 
 static uint32_t heartbeats_after(uint32_t i, enum hs_mesh_status status)
 {
@@ -154,7 +146,7 @@ static uint32_t heartbeats_after(uint32_t i, enum hs_mesh_status status)
     return script.asks_n - asks_n;
 }
 
-START_TEST(a_suspicion_tests_all_links_unless_another_has_done_so_within_two_beats)
+TEST(a_suspicion_tests_all_links_unless_another_has_done_so_within_two_beats, .loops = 2)
 {
     start_calm(12);
     run(100);
@@ -166,7 +158,6 @@ START_TEST(a_suspicion_tests_all_links_unless_another_has_done_so_within_two_bea
     run(2000 + _i);
     ck_assert_uint_eq(heartbeats_after(3, HS_MESH_SUSPECT), _i == 0 ? 0 : 12);
 }
-END_TEST
 
 /* ---- doubts ---- */
 
@@ -191,7 +182,7 @@ static void crash_unnoticed(uint32_t first, uint32_t last)
     ck_assert(is_doubted(first) && is_doubted(last));
 }
 
-START_TEST(a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_is_told)
+TEST(a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_is_told)
 {
     start_calm(9);
     run(100);
@@ -205,9 +196,8 @@ START_TEST(a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_
     ASSERT_AFTER(REAP_MS - 6000 - 9000 + 900, is_kept_unhealthy() && !is_listed(PEER));
     ck_assert_int_eq(peers[PEER].told_status, HS_MESH_ALIVE);
 }
-END_TEST
 
-START_TEST(bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout)
+TEST(bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout, .loops = 2)
 {
     start_calm(9);
     run(100);
@@ -217,9 +207,8 @@ START_TEST(bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout)
     ASSERT_AFTER(6001 - _i, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
     ck_assert_int_eq(shown(PEER)->is_kept, _i == 0);
 }
-END_TEST
 
-START_TEST(a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_service)
+TEST(a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_service)
 {
     start_calm(9);
     run(100);
@@ -230,9 +219,8 @@ START_TEST(a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_servic
     mesh_frame(peers[3].in, HS_MESH_REPLY);
     ck_assert(!is_doubted(2) && !is_doubted(3) && !is_doubted(4));
 }
-END_TEST
 
-START_TEST(a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table)
+TEST(a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table, .loops = 2)
 {
     bool has_unhealthy_neighbour = _i == 1;
 
@@ -257,9 +245,8 @@ START_TEST(a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_nei
     mesh_frame(peers[1].in, HS_MESH_TABLE_END); /* no member has replied since that doubt */
     ck_assert(is_doubted(4));
 }
-END_TEST
 
-START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
+TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
 {
     start_calm(9);
     uint32_t i = first_non_successor();
@@ -274,9 +261,8 @@ START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
     mesh_frame(peers[i].in, 0);
     ASSERT_AFTER(BEAT_MS, !is_doubted(i));
 }
-END_TEST
 
-START_TEST(a_reply_ends_the_other_doubts_only_with_three_working_links)
+TEST(a_reply_ends_the_other_doubts_only_with_three_working_links, .loops = 2)
 {
     uint32_t linked_n = 1 + (uint32_t)_i;
 
@@ -289,36 +275,5 @@ START_TEST(a_reply_ends_the_other_doubts_only_with_three_working_links)
     ck_assert(!is_doubted(9));
     ck_assert_int_eq(is_doubted(8), linked_n + 1 < RINGS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_member_states");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_return_is_noted_according_to_the_state_that_it_ends, 0, WAYS);
-    tcase_add_loop_test(t, a_flag_is_dated_and_saved_when_it_is_set, 0, 2);
-    tcase_add_test(t, a_suspicion_changes_no_snapshot);
-    tcase_add_test(t, a_replica_stays_a_replica_when_it_is_suspected);
-    tcase_add_loop_test(t, a_verdict_is_sudden_unless_the_current_record_is_gone, 0, 2);
-    tcase_add_loop_test(
-        t, a_verdict_applies_on_arrival_from_one_and_a_half_beats_after_the_suspicion, 0, 2);
-    tcase_add_loop_test(
-        t, a_new_member_gets_no_traffic_if_it_has_failed_or_was_suspected_for_a_timeout, 0,
-        ROWS(arrivals));
-    tcase_add_test(t, a_stub_ends_the_suspicion_of_a_member);
-    tcase_add_loop_test(t, a_member_shows_the_hold_and_the_throttle_of_its_record, 0, 3);
-    tcase_add_loop_test(t, a_suspicion_tests_all_links_unless_another_has_done_so_within_two_beats,
-                        0, 2);
-    tcase_add_test(t, a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_is_told);
-    tcase_add_loop_test(t, bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout, 0, 2);
-    tcase_add_test(t, a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_service);
-    tcase_add_loop_test(
-        t, a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table, 0,
-        2);
-    tcase_add_test(t, a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat);
-    tcase_add_loop_test(t, a_reply_ends_the_other_doubts_only_with_three_working_links, 0, 2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -36,7 +36,7 @@ static bool has_verdict(void)
     return peers[SUSPECT].told_status == HS_MESH_FAIL;
 }
 
-START_TEST(a_stranger_and_the_suspect_itself_cannot_report)
+TEST(a_stranger_and_the_suspect_itself_cannot_report)
 {
     start_with_suspect(MEMBERS);
     report_arrives(3);
@@ -48,9 +48,8 @@ START_TEST(a_stranger_and_the_suspect_itself_cannot_report)
     report_arrives(5);
     ck_assert(has_verdict());
 }
-END_TEST
 
-START_TEST(a_report_counts_for_the_current_record_or_for_a_round_outside_a_fleet)
+TEST(a_report_counts_for_the_current_record_or_for_a_round_outside_a_fleet)
 {
     start_with_suspect(MEMBERS);
     report_arrives_in(peers[SUSPECT].version - 2, 3);
@@ -61,7 +60,6 @@ START_TEST(a_report_counts_for_the_current_record_or_for_a_round_outside_a_fleet
     report_arrives_in(UINT32_MAX, 6);
     ck_assert_uint_eq(shown(SUSPECT)->reports_n, 2);
 }
-END_TEST
 
 /* Bit i stands for the member with the i-th lowest ID, which is peer i. */
 static const struct {
@@ -75,7 +73,7 @@ static const struct {
     {{1 << 3, 1 << 1}, 2, false, 0},
 };
 
-START_TEST(a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal)
+TEST(a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal, .loops = ROWS(bitmaps))
 {
     start_with_suspect(MEMBERS);
     add_item((struct hs_item){.type = HS_ITEM_TALLY,
@@ -93,9 +91,8 @@ START_TEST(a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal)
     if (n->reports_n > 0)
         ck_assert_mem_eq(&snapshot->nodes[n->accusers[0].node].id, id_of(3), HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(a_short_buffer_gets_the_first_accuser_and_the_full_count)
+TEST(a_short_buffer_gets_the_first_accuser_and_the_full_count)
 {
     struct hs_accuser out[2] = {0};
 
@@ -108,18 +105,16 @@ START_TEST(a_short_buffer_gets_the_first_accuser_and_the_full_count)
     ck_assert_uint_eq(hs_core_accusers(s.core, &peers[SUSPECT].id, s.now, out, 2), 2);
     ck_assert_mem_eq(&out[1].id, id_of(4), HS_ID_LEN);
 }
-END_TEST
 
-START_TEST(a_removed_reporter_is_no_accuser)
+TEST(a_removed_reporter_is_no_accuser)
 {
     start_with_suspect(MEMBERS);
     report_arrives(3);
     forget(3);
     ck_assert_uint_eq(shown(SUSPECT)->accusers_n, 0);
 }
-END_TEST
 
-START_TEST(a_new_member_does_not_inherit_the_report_of_a_removed_member)
+TEST(a_new_member_does_not_inherit_the_report_of_a_removed_member)
 {
     start_with_suspect(MEMBERS);
     report_arrives(3);
@@ -132,9 +127,8 @@ START_TEST(a_new_member_does_not_inherit_the_report_of_a_removed_member)
     report_arrives(STRANGER);
     ck_assert(has_verdict());
 }
-END_TEST
 
-START_TEST(two_reports_make_a_verdict_in_a_fleet_of_three)
+TEST(two_reports_make_a_verdict_in_a_fleet_of_three, .loops = 2)
 {
     start_with(2);
     if (_i == 0)
@@ -147,9 +141,8 @@ START_TEST(two_reports_make_a_verdict_in_a_fleet_of_three)
     report_arrives(1);
     ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(two_reports_become_a_verdict_when_the_third_observer_leaves)
+TEST(two_reports_become_a_verdict_when_the_third_observer_leaves)
 {
     start_with_suspect(3);
     report_arrives(1);
@@ -160,9 +153,8 @@ START_TEST(two_reports_become_a_verdict_when_the_third_observer_leaves)
     record_arrives(3);
     ck_assert(has_verdict());
 }
-END_TEST
 
-START_TEST(a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart_timeout)
+TEST(a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart_timeout)
 {
     start_with(1);
     crashes(1);
@@ -172,9 +164,8 @@ START_TEST(a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart
     ck_assert_int_eq(state_of(1), HS_MEMBER_PFAIL);
     ck_assert(!shown(1)->is_kept);
 }
-END_TEST
 
-START_TEST(a_suspect_becomes_silent_after_one_timeout_in_a_fleet_of_two)
+TEST(a_suspect_becomes_silent_after_one_timeout_in_a_fleet_of_two)
 {
     start_with(1);
     status_arrives(1, HS_MESH_SUSPECT);
@@ -183,7 +174,6 @@ START_TEST(a_suspect_becomes_silent_after_one_timeout_in_a_fleet_of_two)
     run(BEAT_MS);
     ck_assert_int_eq(state_of(1), HS_MEMBER_PFAIL);
 }
-END_TEST
 
 /* The core and peer 1 are cut off from the peers 3 to 5. */
 static void start_in_minority(void)
@@ -194,7 +184,7 @@ static void start_in_minority(void)
         status_arrives(i, HS_MESH_SUSPECT);
 }
 
-START_TEST(a_minority_reports_a_crash_but_no_silence)
+TEST(a_minority_reports_a_crash_but_no_silence)
 {
     start_in_minority();
     crashes(SUSPECT);
@@ -205,9 +195,8 @@ START_TEST(a_minority_reports_a_crash_but_no_silence)
     ck_assert(!peers[5].is_reported);
     ck_assert(shown(5)->is_kept);
 }
-END_TEST
 
-START_TEST(a_minority_keeps_silent_members_in_service_for_the_hold_time)
+TEST(a_minority_keeps_silent_members_in_service_for_the_hold_time)
 {
     start_in_minority();
     crashes(SUSPECT);
@@ -218,9 +207,8 @@ START_TEST(a_minority_keeps_silent_members_in_service_for_the_hold_time)
     ck_assert_int_eq(state_of(5), HS_MEMBER_PFAIL);
     ck_assert_uint_eq(script.notes[HS_NOTE_PFAIL], 4);
 }
-END_TEST
 
-START_TEST(a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial)
+TEST(a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial)
 {
     s.conf.restart_timeout_ms = 1;
     start_with(3);
@@ -228,9 +216,8 @@ START_TEST(a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial)
     run(TICK_MS / 2);
     ck_assert(peers[SUSPECT].is_reported);
 }
-END_TEST
 
-START_TEST(with_slots_the_observers_neither_report_nor_decide)
+TEST(with_slots_the_observers_neither_report_nor_decide)
 {
     peers[1].has_slot = true;
     silence(SUSPECT, SUSPECT);
@@ -243,7 +230,6 @@ START_TEST(with_slots_the_observers_neither_report_nor_decide)
     ck_assert_uint_eq(view()->confirmations, 0);
     ck_assert_uint_eq(COUNTER(reports_added), 0);
 }
-END_TEST
 
 static void reports_arrive(uint32_t about, const struct hs_node_id *by, uint32_t n)
 {
@@ -256,7 +242,7 @@ static void reports_arrive(uint32_t about, const struct hs_node_id *by, uint32_t
     mesh_frame(peers[1].in, 0);
 }
 
-START_TEST(reports_are_relayed_together_and_once_after_a_pause_of_up_to_100_ms)
+TEST(reports_are_relayed_together_and_once_after_a_pause_of_up_to_100_ms, .loops = 3)
 {
     s.opts.seed = (uint64_t)_i;
     start_calm(12);
@@ -272,9 +258,8 @@ START_TEST(reports_are_relayed_together_and_once_after_a_pause_of_up_to_100_ms)
         ck_assert_uint_eq(peers[6].got_items[HS_ITEM_TALLY], about - 1);
     }
 }
-END_TEST
 
-START_TEST(reports_that_a_refutation_overtakes_are_not_relayed)
+TEST(reports_that_a_refutation_overtakes_are_not_relayed)
 {
     start_calm(MEMBERS);
     run(200);
@@ -287,9 +272,8 @@ START_TEST(reports_that_a_refutation_overtakes_are_not_relayed)
     run(FLUSH_MS);
     ck_assert_uint_eq(peers[1].got_items[HS_ITEM_TALLY], 0);
 }
-END_TEST
 
-START_TEST(a_neighbour_that_sends_all_pending_reports_is_not_sent_them)
+TEST(a_neighbour_that_sends_all_pending_reports_is_not_sent_them)
 {
     start_calm(MEMBERS);
     run(200);
@@ -303,9 +287,8 @@ START_TEST(a_neighbour_that_sends_all_pending_reports_is_not_sent_them)
     ck_assert_uint_eq(peers[1].got_items[HS_ITEM_TALLY], 0);
     ck_assert_uint_eq(peers[2].got_items[HS_ITEM_TALLY], 1);
 }
-END_TEST
 
-START_TEST(the_first_member_of_the_table_loses_the_report_of_a_removed_member_and_keeps_the_other)
+TEST(the_first_member_of_the_table_loses_the_report_of_a_removed_member_and_keeps_the_other)
 {
     start_with(MEMBERS);
     suspect(1, 1);
@@ -316,7 +299,6 @@ START_TEST(the_first_member_of_the_table_loses_the_report_of_a_removed_member_an
 
     ck_assert_uint_eq(peer_with(&snapshot->nodes[accuser].id), 5);
 }
-END_TEST
 
 /* The joiners stand between the suspect and the core, which was the suspect's first observer. */
 static const struct {
@@ -324,7 +306,7 @@ static const struct {
     bool is_observed;
 } joiners[] = {{4, 5, true}, {5, 0, false}, {0, 19, true}, {0, 20, false}};
 
-START_TEST(members_that_join_during_a_suspicion_displace_no_observer)
+TEST(members_that_join_during_a_suspicion_displace_no_observer, .loops = ROWS(joiners))
 {
     uint32_t last = MEMBERS + joiners[_i].earlier_n;
 
@@ -337,38 +319,5 @@ START_TEST(members_that_join_during_a_suspicion_displace_no_observer)
     run(TIMEOUT_MS);
     ck_assert_int_eq(peers[MEMBERS].is_reported, joiners[_i].is_observed);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_observers");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, a_stranger_and_the_suspect_itself_cannot_report);
-    tcase_add_test(t, a_report_counts_for_the_current_record_or_for_a_round_outside_a_fleet);
-    tcase_add_loop_test(t, a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal, 0,
-                        sizeof(bitmaps) / sizeof(bitmaps[0]));
-    tcase_add_test(t, a_short_buffer_gets_the_first_accuser_and_the_full_count);
-    tcase_add_test(t, a_removed_reporter_is_no_accuser);
-    tcase_add_test(t, a_new_member_does_not_inherit_the_report_of_a_removed_member);
-    tcase_add_loop_test(t, two_reports_make_a_verdict_in_a_fleet_of_three, 0, 2);
-    tcase_add_test(t, two_reports_become_a_verdict_when_the_third_observer_leaves);
-    tcase_add_test(t,
-                   a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart_timeout);
-    tcase_add_test(t, a_suspect_becomes_silent_after_one_timeout_in_a_fleet_of_two);
-    tcase_add_test(t, a_minority_reports_a_crash_but_no_silence);
-    tcase_add_test(t, a_minority_keeps_silent_members_in_service_for_the_hold_time);
-    tcase_add_test(t, a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial);
-    tcase_add_test(t, with_slots_the_observers_neither_report_nor_decide);
-    tcase_add_loop_test(t, reports_are_relayed_together_and_once_after_a_pause_of_up_to_100_ms, 0,
-                        3);
-    tcase_add_test(t, reports_that_a_refutation_overtakes_are_not_relayed);
-    tcase_add_test(t, a_neighbour_that_sends_all_pending_reports_is_not_sent_them);
-    tcase_add_test(
-        t, the_first_member_of_the_table_loses_the_report_of_a_removed_member_and_keeps_the_other);
-    tcase_add_loop_test(t, members_that_join_during_a_suspicion_displace_no_observer, 0,
-                        sizeof(joiners) / sizeof(joiners[0]));
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

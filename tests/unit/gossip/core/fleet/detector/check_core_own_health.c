@@ -65,15 +65,14 @@ static void neighbours_turn_unhealthy(uint32_t n)
     }
 }
 
-START_TEST(a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure)
+TEST(a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure)
 {
     start_with(3);
     ck_assert(refutes(HS_MESH_FAIL));
     ck_assert(!view()->is_unhealthy);
 }
-END_TEST
 
-START_TEST(a_verdict_on_a_record_from_the_future_is_no_failure)
+TEST(a_verdict_on_a_record_from_the_future_is_no_failure)
 {
     start_with(3);
     run_late(STALL_MS);
@@ -81,25 +80,22 @@ START_TEST(a_verdict_on_a_record_from_the_future_is_no_failure)
     ck_assert(refutes(HS_MESH_FAIL));
     ck_assert(!view()->is_unhealthy);
 }
-END_TEST
 
-START_TEST(the_status_alive_needs_no_refutation)
+TEST(the_status_alive_needs_no_refutation)
 {
     start_with(3);
     ck_assert(!refutes(HS_MESH_ALIVE));
 }
-END_TEST
 
-START_TEST(an_unhealthy_member_refutes_no_suspicion)
+TEST(an_unhealthy_member_refutes_no_suspicion)
 {
     start_with(3);
     fail_once();
     silence(1, 3); /* no reply lowers the score */
     ck_assert(!refutes(HS_MESH_SUSPECT));
 }
-END_TEST
 
-START_TEST(an_unhealthy_suspect_still_announces_its_leave)
+TEST(an_unhealthy_suspect_still_announces_its_leave)
 {
     start_with(3);
     fail_once();
@@ -108,9 +104,8 @@ START_TEST(an_unhealthy_suspect_still_announces_its_leave)
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
 }
-END_TEST
 
-START_TEST(a_third_failure_extends_the_hold)
+TEST(a_third_failure_extends_the_hold)
 {
     start_with(3);
     fail_twice();
@@ -123,18 +118,16 @@ START_TEST(a_third_failure_extends_the_hold)
     run(RECOVERY_MS);
     ck_assert_uint_eq(peers[SELF].life.hold_s, 0);
 }
-END_TEST
 
-START_TEST(no_hold_starts_while_half_of_the_fleet_is_unstable)
+TEST(no_hold_starts_while_half_of_the_fleet_is_unstable)
 {
     peers[1].life.hold_s = peers[2].life.hold_s = 60;
     start_with(3);
     fail_twice();
     ck_assert_uint_eq(peers[SELF].life.hold_s, 0);
 }
-END_TEST
 
-START_TEST(turning_holds_off_ends_the_current_hold)
+TEST(turning_holds_off_ends_the_current_hold)
 {
     start_with(3);
     fail_twice();
@@ -145,9 +138,8 @@ START_TEST(turning_holds_off_ends_the_current_hold)
     run(FLUSH_MS);
     ck_assert(!shown(SELF)->is_unstable);
 }
-END_TEST
 
-START_TEST(a_split_extends_a_hold_only_for_two_hold_times)
+TEST(a_split_extends_a_hold_only_for_two_hold_times)
 {
     for (uint32_t i = 1; i <= 3; i++)
         peers[i].life.reap_after_ms = 10 * MEMORY_MS;
@@ -160,9 +152,8 @@ START_TEST(a_split_extends_a_hold_only_for_two_hold_times)
     run(2 * BEAT_MS + FLUSH_MS);
     ck_assert(!shown(SELF)->is_unstable);
 }
-END_TEST
 
-START_TEST(stalls_extend_a_hold_for_as_long_as_they_recur)
+TEST(stalls_extend_a_hold_for_as_long_as_they_recur)
 {
     start_with(3);
     fail_twice();
@@ -173,14 +164,14 @@ START_TEST(stalls_extend_a_hold_for_as_long_as_they_recur)
     ck_assert(shown(SELF)->is_unstable);
     ck_assert_uint_eq(script.notes[HS_NOTE_STEADY], 0);
 }
-END_TEST
 
 static const struct {
     int64_t stall_ms, later_ms;
     bool is_failure;
 } troubles[] = {{2499, 0, false}, {2500, 0, true}, {2500, 5999, true}, {2500, 6000, false}};
 
-START_TEST(a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms)
+TEST(a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms,
+     .loops = ROWS(troubles))
 {
     start_with(3);
     run_late(troubles[_i].stall_ms);
@@ -190,9 +181,8 @@ START_TEST(a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_
     status_arrives(SELF, HS_MESH_FAIL);
     ck_assert_uint_eq(COUNTER(fleet_holds), 0); /* a verdict counts once */
 }
-END_TEST
 
-START_TEST(a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split)
+TEST(a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split, .loops = 2)
 {
     start_calm(3);
     suspect(2, 3);
@@ -200,9 +190,8 @@ START_TEST(a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split)
     status_arrives(SELF, HS_MESH_FAIL);
     ck_assert_int_eq(view()->is_unhealthy, _i == 1);
 }
-END_TEST
 
-START_TEST(a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure)
+TEST(a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure)
 {
     start_with(3);
     uint64_t suspected = peers[SELF].version;
@@ -213,9 +202,8 @@ START_TEST(a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure)
     status_arrives(SELF, HS_MESH_FAIL);
     ck_assert(!view()->is_unhealthy);
 }
-END_TEST
 
-START_TEST(a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_booted)
+TEST(a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_booted, .loops = 2)
 {
     s.now.mono.ms = 1000;
     start_with(3);
@@ -225,9 +213,8 @@ START_TEST(a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_bo
     fail_once();
     ck_assert_uint_eq(COUNTER(fleet_holds), _i == 0);
 }
-END_TEST
 
-START_TEST(members_that_have_ended_do_not_count_towards_a_stable_fleet)
+TEST(members_that_have_ended_do_not_count_towards_a_stable_fleet, .loops = 3)
 {
     peers[2].life.hold_s = 60;
     start_with(3);
@@ -238,9 +225,8 @@ START_TEST(members_that_have_ended_do_not_count_towards_a_stable_fleet)
     fail_twice();
     ck_assert_uint_eq(COUNTER(fleet_holds), _i == 0);
 }
-END_TEST
 
-START_TEST(a_hold_of_a_second_or_an_hour_is_announced_noted_and_published)
+TEST(a_hold_of_a_second_or_an_hour_is_announced_noted_and_published, .loops = 2)
 {
     s.conf.hold_down_ms = _i == 0 ? 1000 : 3600000;
     start_with(9);
@@ -253,9 +239,8 @@ START_TEST(a_hold_of_a_second_or_an_hour_is_announced_noted_and_published)
         ASSERT_AFTER(1000 - FLUSH_MS, !published_node(SELF)->is_unstable);
     ck_assert_uint_eq(script.notes[HS_NOTE_STEADY], _i == 0);
 }
-END_TEST
 
-START_TEST(an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold)
+TEST(an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold, .loops = 2)
 {
     start_with(9);
     fail_twice();
@@ -267,9 +252,8 @@ START_TEST(an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold)
     run(FLUSH_MS);
     ck_assert_int_eq(peers[SELF].version > version, _i == 1);
 }
-END_TEST
 
-START_TEST(only_a_held_member_with_a_silent_peer_doubts_its_reach)
+TEST(only_a_held_member_with_a_silent_peer_doubts_its_reach, .loops = 2)
 {
     start_with(9);
     if (_i == 1)
@@ -280,11 +264,11 @@ START_TEST(only_a_held_member_with_a_silent_peer_doubts_its_reach)
     run(2);
     ck_assert_int_eq(published()->doubts_reach, _i == 1);
 }
-END_TEST
 
 enum { CUT_OFF_TOGETHER, ONE_IS_HEALTHY, NONE_REPLIES, SIDES };
 
-START_TEST(an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy_neighbours)
+TEST(an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy_neighbours,
+     .loops = SIDES)
 {
     start_with(3);
     run_late(STALL_MS);
@@ -303,38 +287,5 @@ START_TEST(an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy
     ck_assert(view()->is_unhealthy);
     ck_assert_int_eq(peers[SELF].version > version, _i == CUT_OFF_TOGETHER);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_own_health");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure);
-    tcase_add_test(t, a_verdict_on_a_record_from_the_future_is_no_failure);
-    tcase_add_test(t, the_status_alive_needs_no_refutation);
-    tcase_add_test(t, an_unhealthy_member_refutes_no_suspicion);
-    tcase_add_test(t, an_unhealthy_suspect_still_announces_its_leave);
-    tcase_add_test(t, a_third_failure_extends_the_hold);
-    tcase_add_test(t, no_hold_starts_while_half_of_the_fleet_is_unstable);
-    tcase_add_test(t, turning_holds_off_ends_the_current_hold);
-    tcase_add_test(t, a_split_extends_a_hold_only_for_two_hold_times);
-    tcase_add_test(t, stalls_extend_a_hold_for_as_long_as_they_recur);
-    tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms,
-                        0, ROWS(troubles));
-    tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split, 0, 2);
-    tcase_add_test(t, a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure);
-    tcase_add_loop_test(
-        t, a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_booted, 0, 2);
-    tcase_add_loop_test(t, members_that_have_ended_do_not_count_towards_a_stable_fleet, 0, 3);
-    tcase_add_loop_test(t, a_hold_of_a_second_or_an_hour_is_announced_noted_and_published, 0, 2);
-    tcase_add_loop_test(t, an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold, 0,
-                        2);
-    tcase_add_loop_test(t, only_a_held_member_with_a_silent_peer_doubts_its_reach, 0, 2);
-    tcase_add_loop_test(
-        t, an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy_neighbours, 0,
-        SIDES);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

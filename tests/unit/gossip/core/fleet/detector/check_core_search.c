@@ -18,7 +18,7 @@ static void start_cut_off(uint32_t first_silent)
     records_arrive(2, MEMBERS);
 }
 
-START_TEST(a_small_side_suspects_all_members_without_a_link_after_a_sample)
+TEST(a_small_side_suspects_all_members_without_a_link_after_a_sample)
 {
     peers[1].flags = HS_MESH_UNHEALTHY;
     start_cut_off(2);
@@ -29,18 +29,16 @@ START_TEST(a_small_side_suspects_all_members_without_a_link_after_a_sample)
     ck_assert(fleet_is_trusted(s.core, ix_of(1)));
     ck_assert_uint_eq(s.core->mesh.down_n, MEMBERS - 1);
 }
-END_TEST
 
-START_TEST(a_healthy_neighbour_shows_that_only_the_dials_fail)
+TEST(a_healthy_neighbour_shows_that_only_the_dials_fail)
 {
     start_cut_off(2);
     run(5 * TIMEOUT_MS);
     ck_assert_uint_ge(s.core->fleet.search.silent_n, SAMPLE);
     ck_assert_uint_gt(fleet_trusted_n(s.core), MEMBERS / 2);
 }
-END_TEST
 
-START_TEST(a_node_without_a_working_link_doubts_all_members_without_a_sample)
+TEST(a_node_without_a_working_link_doubts_all_members_without_a_sample)
 {
     start_cut_off(1);
     RUN_UNTIL(fleet_trusted_n(s.core) == 1);
@@ -48,14 +46,13 @@ START_TEST(a_node_without_a_working_link_doubts_all_members_without_a_sample)
     ck_assert_uint_lt(script.dials_n, SAMPLE);
     ck_assert(fleet_is_doubted(s.core, ix_of(MEMBERS)));
 }
-END_TEST
 
 static const struct {
     uint32_t silent_n, reached_n;
     bool is_proof;
 } samples[] = {{19, 0, false}, {20, 0, true}, {20, 2, true}, {26, 3, false}, {27, 3, true}};
 
-START_TEST(a_sample_needs_20_silent_members_and_nine_for_each_successful_dial)
+TEST(a_sample_needs_20_silent_members_and_nine_for_each_successful_dial, .loops = ROWS(samples))
 {
     peers[1].flags = HS_MESH_UNHEALTHY;
     start_cut_off(2);
@@ -66,9 +63,8 @@ START_TEST(a_sample_needs_20_silent_members_and_nine_for_each_successful_dial)
     run(2);
     ck_assert_int_eq(fleet_trusted_n(s.core) == 2, samples[_i].is_proof);
 }
-END_TEST
 
-START_TEST(a_sample_takes_two_timeouts_or_eight_with_more_than_100_trusted_members)
+TEST(a_sample_takes_two_timeouts_or_eight_with_more_than_100_trusted_members, .loops = 2)
 {
     bool is_large = _i == 1;
 
@@ -80,9 +76,8 @@ START_TEST(a_sample_takes_two_timeouts_or_eight_with_more_than_100_trusted_membe
     fleet_review_soon(s.core);
     ASSERT_AFTER(100, fleet_trusted_n(s.core) == 2);
 }
-END_TEST
 
-START_TEST(more_than_100_doubts_are_shared_only_after_eight_timeouts)
+TEST(more_than_100_doubts_are_shared_only_after_eight_timeouts, .loops = 2)
 {
     uint32_t doubts_n = 100 + (uint32_t)_i;
 
@@ -95,22 +90,5 @@ START_TEST(more_than_100_doubts_are_shared_only_after_eight_timeouts)
     fleet_share_doubts(s.core);
     ck_assert_uint_eq(s.core->mesh.down_n, _i == 0 ? doubts_n : 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_search");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, a_small_side_suspects_all_members_without_a_link_after_a_sample);
-    tcase_add_test(t, a_healthy_neighbour_shows_that_only_the_dials_fail);
-    tcase_add_test(t, a_node_without_a_working_link_doubts_all_members_without_a_sample);
-    tcase_add_loop_test(t, a_sample_needs_20_silent_members_and_nine_for_each_successful_dial, 0,
-                        ROWS(samples));
-    tcase_add_loop_test(t, a_sample_takes_two_timeouts_or_eight_with_more_than_100_trusted_members,
-                        0, 2);
-    tcase_add_loop_test(t, more_than_100_doubts_are_shared_only_after_eight_timeouts, 0, 2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -39,7 +39,7 @@ static void settle(void)
     run_past_beat((int64_t)4 * BEAT_MS + 100);
 }
 
-START_TEST(the_successors_are_dialled_one_at_a_time_from_a_beat_after_the_table)
+TEST(the_successors_are_dialled_one_at_a_time_from_a_beat_after_the_table)
 {
     silence(2, 8);
     start_among(9);
@@ -54,7 +54,6 @@ START_TEST(the_successors_are_dialled_one_at_a_time_from_a_beat_after_the_table)
     for (uint32_t ring = 0; ring < RINGS; ring++)
         ck_assert_uint_eq(successor(ring), next_on(ring, SELF));
 }
-END_TEST
 
 static const struct {
     uint32_t members_n;
@@ -64,7 +63,8 @@ static const struct {
                {17, HS_MESH_SUSPECT, false, false},
                {16, HS_MESH_SUSPECT, false, true}};
 
-START_TEST(a_nearer_member_takes_ring_0_and_others_after_a_failure_or_in_a_small_fleet)
+TEST(a_nearer_member_takes_ring_0_and_others_after_a_failure_or_in_a_small_fleet,
+     .loops = RINGS * ROWS(returns))
 {
     uint32_t ring = (uint32_t)_i % RINGS, row = (uint32_t)_i / RINGS;
 
@@ -80,11 +80,11 @@ START_TEST(a_nearer_member_takes_ring_0_and_others_after_a_failure_or_in_a_small
     run(BEAT_MS);
     ck_assert_int_eq(successor(ring) == nearest, ring == 0 || returns[row].within_beat);
 }
-END_TEST
 
 enum { SUSPECTED, UNANSWERED, LEFT, FORGOTTEN, FAULTS };
 
-START_TEST(a_suspect_stays_a_successor_unless_it_misses_a_reply_on_the_first_ring)
+TEST(a_suspect_stays_a_successor_unless_it_misses_a_reply_on_the_first_ring,
+     .loops = RINGS * FAULTS)
 {
     uint32_t ring = (uint32_t)_i % RINGS, fault = (uint32_t)_i / RINGS;
 
@@ -104,9 +104,8 @@ START_TEST(a_suspect_stays_a_successor_unless_it_misses_a_reply_on_the_first_rin
     ck_assert_uint_eq(successor(ring),
                       fault == SUSPECTED || (fault == UNANSWERED && ring != 0) ? old : next);
 }
-END_TEST
 
-START_TEST(from_the_third_silent_member_on_a_node_dials_eight_members_at_once)
+TEST(from_the_third_silent_member_on_a_node_dials_eight_members_at_once)
 {
     static const uint32_t dialled_n[] = {1, 2, 10, 18};
     uint32_t order[32];
@@ -124,9 +123,8 @@ START_TEST(from_the_third_silent_member_on_a_node_dials_eight_members_at_once)
             ck_assert_int_eq(peers[order[k]].dials_n > 0, k <= dialled_n[round]);
     }
 }
-END_TEST
 
-START_TEST(a_successor_that_has_crashed_is_replaced_with_one_dial)
+TEST(a_successor_that_has_crashed_is_replaced_with_one_dial)
 {
     start_among(20);
     settle();
@@ -136,7 +134,6 @@ START_TEST(a_successor_that_has_crashed_is_replaced_with_one_dial)
     run(10);
     ck_assert_uint_eq(script.dials_n, dials_n + 2); /* the first dial is refused */
 }
-END_TEST
 
 /* ---- links that are no longer needed ---- */
 
@@ -157,7 +154,7 @@ static uint32_t replace_a_successor(void)
     return old;
 }
 
-START_TEST(a_replaced_link_lingers_for_two_beats_and_its_peer_gets_one_beat_to_close_it)
+TEST(a_replaced_link_lingers_for_two_beats_and_its_peer_gets_one_beat_to_close_it, .loops = 2)
 {
     uint32_t old = replace_a_successor(), dials_n = peers[old].dials_n;
 
@@ -169,11 +166,11 @@ START_TEST(a_replaced_link_lingers_for_two_beats_and_its_peer_gets_one_beat_to_c
     ck_assert_uint_eq(peers[old].dials_n, dials_n);
     ck_assert_ptr_null(fleet_watch_of(s.core, ix_of(old)));
 }
-END_TEST
 
 enum { IS_SUSPECT, HAS_LEFT, OWES_REPLY, RING_LACKS_LINK, EXCUSES };
 
-START_TEST(a_replaced_link_stays_while_its_member_is_down_or_a_reply_or_a_successor_is_missing)
+TEST(a_replaced_link_stays_while_its_member_is_down_or_a_reply_or_a_successor_is_missing,
+     .loops = EXCUSES)
 {
     uint32_t old = replace_a_successor();
 
@@ -194,7 +191,6 @@ START_TEST(a_replaced_link_stays_while_its_member_is_down_or_a_reply_or_a_succes
     ck_assert_uint_eq(peers[old].closings_n, 0);
     ck_assert(is_up(peers[old].out));
 }
-END_TEST
 
 /* ---- rebalancing ---- */
 
@@ -218,7 +214,7 @@ static void start_unbalanced(void)
     ck_assert_uint_eq(outdated_rings(), 2);
 }
 
-START_TEST(one_working_link_is_replaced_every_30_to_90_seconds)
+TEST(one_working_link_is_replaced_every_30_to_90_seconds, .loops = 4)
 {
     s.opts.seed = (uint64_t)_i;
     start_unbalanced();
@@ -232,9 +228,8 @@ START_TEST(one_working_link_is_replaced_every_30_to_90_seconds)
     if (_i == 0)
         RUN_UNTIL(outdated_rings() == 0);
 }
-END_TEST
 
-START_TEST(no_working_link_is_replaced_during_a_join_burst)
+TEST(no_working_link_is_replaced_during_a_join_burst, .loops = 2)
 {
     start_unbalanced();
     records_arrive(32, 31 + 3 + (uint32_t)_i);
@@ -242,9 +237,8 @@ START_TEST(no_working_link_is_replaced_during_a_join_burst)
     run_past_beat(0);
     ck_assert_uint_eq(outdated_rings(), _i == 0 ? 1 : 2);
 }
-END_TEST
 
-START_TEST(no_working_link_is_replaced_while_cpu_time_is_short)
+TEST(no_working_link_is_replaced_while_cpu_time_is_short)
 {
     start_unbalanced();
     core_fleet_lagged(s.core, 100);
@@ -252,30 +246,5 @@ START_TEST(no_working_link_is_replaced_while_cpu_time_is_short)
     run_past_beat(0);
     ck_assert_uint_eq(outdated_rings(), 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_successors");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, the_successors_are_dialled_one_at_a_time_from_a_beat_after_the_table);
-    tcase_add_loop_test(t,
-                        a_nearer_member_takes_ring_0_and_others_after_a_failure_or_in_a_small_fleet,
-                        0, RINGS * ROWS(returns));
-    tcase_add_loop_test(t, a_suspect_stays_a_successor_unless_it_misses_a_reply_on_the_first_ring,
-                        0, RINGS * FAULTS);
-    tcase_add_test(t, from_the_third_silent_member_on_a_node_dials_eight_members_at_once);
-    tcase_add_test(t, a_successor_that_has_crashed_is_replaced_with_one_dial);
-    tcase_add_loop_test(
-        t, a_replaced_link_lingers_for_two_beats_and_its_peer_gets_one_beat_to_close_it, 0, 2);
-    tcase_add_loop_test(
-        t, a_replaced_link_stays_while_its_member_is_down_or_a_reply_or_a_successor_is_missing, 0,
-        EXCUSES);
-    tcase_add_loop_test(t, one_working_link_is_replaced_every_30_to_90_seconds, 0, 4);
-    tcase_add_loop_test(t, no_working_link_is_replaced_during_a_join_burst, 0, 2);
-    tcase_add_test(t, no_working_link_is_replaced_while_cpu_time_is_short);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

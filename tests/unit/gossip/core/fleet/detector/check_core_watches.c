@@ -28,7 +28,7 @@ static enum hs_mesh_status status_after(int64_t ms)
     return peers[PEER].told_status;
 }
 
-START_TEST(a_refused_connection_means_gone_unless_the_restart_timeout_is_off)
+TEST(a_refused_connection_means_gone_unless_the_restart_timeout_is_off, .loops = 2)
 {
     s.conf.restart_timeout_ms = _i == 0 ? RESTART_MS : 0;
     start_with(3);
@@ -36,9 +36,8 @@ START_TEST(a_refused_connection_means_gone_unless_the_restart_timeout_is_off)
     ck_assert_int_eq(status_after(FLUSH_MS), _i == 0 ? HS_MESH_GONE : HS_MESH_ALIVE);
     ck_assert_int_eq(status_after(2 * BEAT_MS), _i == 0 ? HS_MESH_GONE : HS_MESH_SUSPECT);
 }
-END_TEST
 
-START_TEST(a_refused_connection_proves_nothing_about_a_neighbour)
+TEST(a_refused_connection_proves_nothing_about_a_neighbour)
 {
     start_with_distant_peer();
     run_until_dialled(PEER);
@@ -46,9 +45,8 @@ START_TEST(a_refused_connection_proves_nothing_about_a_neighbour)
     dial_fails(PEER, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
 }
-END_TEST
 
-START_TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
+TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
 {
     peers[PEER].version--;
     start_with_distant_peer();
@@ -58,9 +56,8 @@ START_TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
     dial_fails(PEER, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
 }
-END_TEST
 
-START_TEST(only_the_first_dial_gets_extra_time_for_its_tls_handshake)
+TEST(only_the_first_dial_gets_extra_time_for_its_tls_handshake, .loops = 2)
 {
     bool has_failed_before = _i == 1;
 
@@ -75,27 +72,24 @@ START_TEST(only_the_first_dial_gets_extra_time_for_its_tls_handshake)
     step((struct hs_event){.type = HS_EV_SECURING, .securing = peers[PEER].dial});
     ck_assert_int_eq(status_after(TIMEOUT_MS), has_failed_before ? HS_MESH_SUSPECT : HS_MESH_ALIVE);
 }
-END_TEST
 
-START_TEST(a_successor_without_an_address_becomes_suspect_without_a_dial)
+TEST(a_successor_without_an_address_becomes_suspect_without_a_dial)
 {
     peers[PEER].ip = "";
     start_with_distant_peer();
     ck_assert_int_eq(status_after(2 * TIMEOUT_MS), HS_MESH_SUSPECT);
     ck_assert_uint_eq(peers[PEER].dials_n, 0);
 }
-END_TEST
 
-START_TEST(an_inbound_link_that_never_greets_does_not_replace_the_dial)
+TEST(an_inbound_link_that_never_greets_does_not_replace_the_dial)
 {
     start_with_distant_peer();
     hello(connects(PEER), HS_MSG_PING);
     run_until_dialled(PEER);
     ck_assert(is_up(peers[PEER].in));
 }
-END_TEST
 
-START_TEST(only_the_dialler_may_ask_to_close_a_link)
+TEST(only_the_dialler_may_ask_to_close_a_link)
 {
     start_with(1);
     joins(PEER);
@@ -107,9 +101,8 @@ START_TEST(only_the_dialler_may_ask_to_close_a_link)
     ck_assert(is_up(peers[PEER].out));
     ck_assert(is_up(peers[PEER].in));
 }
-END_TEST
 
-START_TEST(a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh)
+TEST(a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh)
 {
     peers[PEER].fleet = 0;
     start_with_distant_peer();
@@ -123,7 +116,6 @@ START_TEST(a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mes
     ck_assert_uint_gt(peers[PEER].got[HS_MSG_PING], 2);
     ck_assert_uint_eq(peers[PEER].asks_n, 0);
 }
-END_TEST
 
 /* Starts with nine neighbours, which stop answering. */
 static void become_unhealthy(void)
@@ -135,7 +127,7 @@ static void become_unhealthy(void)
     ck_assert(view()->is_unhealthy);
 }
 
-START_TEST(an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered)
+TEST(an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered, .loops = 2)
 {
     enum { LATE = 10 };
 
@@ -158,9 +150,8 @@ START_TEST(an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered)
     ck_assert(!view()->is_unhealthy);
     ck_assert_int_eq(peers[LATE].told_status, HS_MESH_SUSPECT);
 }
-END_TEST
 
-START_TEST(an_unstable_member_is_a_successor_unless_it_is_suspected)
+TEST(an_unstable_member_is_a_successor_unless_it_is_suspected, .loops = 2)
 {
     bool is_suspected = _i == 1;
 
@@ -174,9 +165,8 @@ START_TEST(an_unstable_member_is_a_successor_unless_it_is_suspected)
     ck_assert_int_eq(fleet_is_successor(s.core, core_index_find(s.core, id_of(PEER))),
                      !is_suspected);
 }
-END_TEST
 
-START_TEST(a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute)
+TEST(a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute)
 {
     start_with(3);
     peers[PEER].version += 2;
@@ -186,9 +176,8 @@ START_TEST(a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute)
     run(1);
     ck_assert_int_eq(state_of(PEER), HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_not_answered)
+TEST(a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_not_answered)
 {
     start_calm(3);
     silence(PEER, PEER);
@@ -204,10 +193,9 @@ START_TEST(a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_no
     }
     ck_assert_uint_gt(peers[PEER].asks_n, asks_n);
 }
-END_TEST
 
 /* The core watches every member whose link has just closed. */
-START_TEST(a_full_table_of_watches_delays_new_links_and_loses_no_member)
+TEST(a_full_table_of_watches_delays_new_links_and_loses_no_member)
 {
     enum { EXTRA = WATCHES_MAX + 1, SEED };
 
@@ -230,28 +218,5 @@ START_TEST(a_full_table_of_watches_delays_new_links_and_loses_no_member)
     ck_assert(!is_up(peers[SEED].out));
     ck_assert_uint_eq(view()->nodes_n, SEED + 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_watches");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_refused_connection_means_gone_unless_the_restart_timeout_is_off, 0, 2);
-    tcase_add_test(t, a_refused_connection_proves_nothing_about_a_neighbour);
-    tcase_add_test(t, a_refusal_of_a_dial_from_before_the_first_record_proves_nothing);
-    tcase_add_loop_test(t, only_the_first_dial_gets_extra_time_for_its_tls_handshake, 0, 2);
-    tcase_add_test(t, a_successor_without_an_address_becomes_suspect_without_a_dial);
-    tcase_add_test(t, an_inbound_link_that_never_greets_does_not_replace_the_dial);
-    tcase_add_test(t, only_the_dialler_may_ask_to_close_a_link);
-    tcase_add_test(t, a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh);
-    tcase_add_loop_test(t, an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered, 0, 2);
-    tcase_add_loop_test(t, an_unstable_member_is_a_successor_unless_it_is_suspected, 0, 2);
-    tcase_add_test(t, a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute);
-    tcase_add_test(t, a_full_table_of_watches_delays_new_links_and_loses_no_member);
-    tcase_add_test(t,
-                   a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_not_answered);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

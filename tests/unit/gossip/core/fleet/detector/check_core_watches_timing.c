@@ -19,7 +19,7 @@ static bool has_suspected(void)
     return COUNTER(mesh_suspicions) > 0;
 }
 
-START_TEST(a_neighbour_gets_a_heartbeat_at_the_first_beat_after_3100_ms_of_silence)
+TEST(a_neighbour_gets_a_heartbeat_at_the_first_beat_after_3100_ms_of_silence, .loops = 2)
 {
     start_calm(9);
     uint32_t i = first_non_successor();
@@ -29,9 +29,8 @@ START_TEST(a_neighbour_gets_a_heartbeat_at_the_first_beat_after_3100_ms_of_silen
     peers[i].asks_n = 0;
     ASSERT_AFTER(_i == 0 ? 3100 : 4099, peers[i].asks_n > 0);
 }
-END_TEST
 
-START_TEST(every_neighbour_gets_a_heartbeat_at_each_beat_while_the_score_is_above_zero)
+TEST(every_neighbour_gets_a_heartbeat_at_each_beat_while_the_score_is_above_zero, .loops = 2)
 {
     start_calm(9);
     for (uint32_t i = 1; i <= 9; i++)
@@ -42,10 +41,9 @@ START_TEST(every_neighbour_gets_a_heartbeat_at_each_beat_while_the_score_is_abov
     run(BEAT_MS);
     ck_assert_uint_eq(script.asks_n, _i == 0 ? 1 : 9);
 }
-END_TEST
 
 /* The miss adds 2 to the score, and so half a beat to the margin. */
-START_TEST(a_silent_neighbour_is_suspect_after_a_beat_and_loses_its_link_after_a_timeout)
+TEST(a_silent_neighbour_is_suspect_after_a_beat_and_loses_its_link_after_a_timeout, .loops = 2)
 {
     start_calm(_i == 0);
     if (_i == 1) {
@@ -61,9 +59,8 @@ START_TEST(a_silent_neighbour_is_suspect_after_a_beat_and_loses_its_link_after_a
     ASSERT_AFTER(2000 + 500, !is_up(l));
     ck_assert_uint_eq(COUNTER(links_reset), 1);
 }
-END_TEST
 
-START_TEST(a_dial_is_missed_after_a_beat_and_a_mute_connection_is_closed_a_timeout_after_it_opens)
+TEST(a_dial_is_missed_after_a_beat_and_a_mute_connection_is_closed_a_timeout_after_it_opens)
 {
     start_dialling();
     ASSERT_AFTER(1000, has_suspected());
@@ -72,18 +69,16 @@ START_TEST(a_dial_is_missed_after_a_beat_and_a_mute_connection_is_closed_a_timeo
     accepts(PEER);
     ASSERT_AFTER(3000, !is_up(peers[PEER].out));
 }
-END_TEST
 
-START_TEST(a_dial_gets_another_beat_when_the_host_accepts_the_connection)
+TEST(a_dial_gets_another_beat_when_the_host_accepts_the_connection)
 {
     start_dialling();
     run(700);
     accepts(PEER);
     ASSERT_AFTER(1000, has_suspected());
 }
-END_TEST
 
-START_TEST(a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own)
+TEST(a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own)
 {
     start_dialling();
     run(700);
@@ -92,9 +87,8 @@ START_TEST(a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own)
     hello(peers[PEER].out, HS_MSG_PONG);
     ck_assert_uint_eq(peers[PEER].asks_n, 1);
 }
-END_TEST
 
-START_TEST(the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms)
+TEST(the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms)
 {
     static const int64_t pauses_ms[] = {100, 200, 400, 800, 1600, 1600};
 
@@ -108,9 +102,8 @@ START_TEST(the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms)
         ck_assert_int_eq(script.waited_ms, pauses_ms[k]);
     }
 }
-END_TEST
 
-START_TEST(a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered)
+TEST(a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered, .loops = 2)
 {
     start_dialling();
     run(10);
@@ -121,9 +114,8 @@ START_TEST(a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered)
     closes(peers[PEER].out);
     ASSERT_AFTER(_i == 1 ? 0 : 100, peers[PEER].dials_n == 2);
 }
-END_TEST
 
-START_TEST(a_new_link_that_closes_is_replaced_100_ms_after_its_first_reply)
+TEST(a_new_link_that_closes_is_replaced_100_ms_after_its_first_reply)
 {
     start_dialling();
     run(10);
@@ -133,9 +125,8 @@ START_TEST(a_new_link_that_closes_is_replaced_100_ms_after_its_first_reply)
     closes(peers[PEER].out);
     ASSERT_AFTER(90, peers[PEER].dials_n == 2);
 }
-END_TEST
 
-START_TEST(a_new_inbound_link_postpones_the_dial_by_a_beat)
+TEST(a_new_inbound_link_postpones_the_dial_by_a_beat)
 {
     start_calm(1);
     run(100);
@@ -143,9 +134,8 @@ START_TEST(a_new_inbound_link_postpones_the_dial_by_a_beat)
     hello(connects(PEER), HS_MSG_PING);
     ASSERT_AFTER(1000, peers[PEER].dials_n == 1);
 }
-END_TEST
 
-START_TEST(a_neighbour_is_dialled_only_if_its_link_ends_without_notice)
+TEST(a_neighbour_is_dialled_only_if_its_link_ends_without_notice, .loops = 2)
 {
     start_calm(9);
     uint32_t i = first_non_successor();
@@ -158,9 +148,8 @@ START_TEST(a_neighbour_is_dialled_only_if_its_link_ends_without_notice)
     ck_assert_uint_eq(peers[i].dials_n, _i == 0);
     ck_assert_int_eq(is_up(peers[i].out), _i == 0);
 }
-END_TEST
 
-START_TEST(another_node_at_a_members_address_means_that_the_member_is_gone)
+TEST(another_node_at_a_members_address_means_that_the_member_is_gone)
 {
     start_dialling();
     struct hs_hdr other = header_of(PEER);
@@ -170,7 +159,6 @@ START_TEST(another_node_at_a_members_address_means_that_the_member_is_gone)
     run(FLUSH_MS);
     ck_assert_int_eq(peers[PEER].told_status, HS_MESH_GONE);
 }
-END_TEST
 
 /* ---- shunning ---- */
 
@@ -180,7 +168,8 @@ static bool is_shunned(uint32_t i)
     return fleet_is_shunned(s.core, ix_of(i));
 }
 
-START_TEST(an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts)
+TEST(an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts,
+     .loops = 2)
 {
     start_dialling();
     if (_i == 0)
@@ -198,9 +187,8 @@ START_TEST(an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_f
     run(1);
     ck_assert(!is_shunned(PEER));
 }
-END_TEST
 
-START_TEST(losses_end_the_shunning_at_most_once_in_two_timeouts)
+TEST(losses_end_the_shunning_at_most_once_in_two_timeouts)
 {
     start_calm(5);
     for (uint32_t lost = 4; lost <= 5; lost++) {
@@ -210,11 +198,10 @@ START_TEST(losses_end_the_shunning_at_most_once_in_two_timeouts)
         ck_assert(!is_shunned(PEER));
     }
 }
-END_TEST
 
 enum { NOTHING, NEW_PROCESS, LOSS, PARDONS };
 
-START_TEST(a_new_process_or_a_loss_ends_the_shunning)
+TEST(a_new_process_or_a_loss_ends_the_shunning, .loops = PARDONS)
 {
     start_calm(5);
     uint32_t i = successor(0), relay = i == 1 ? 2 : 1;
@@ -240,9 +227,8 @@ START_TEST(a_new_process_or_a_loss_ends_the_shunning)
     ck_assert_int_eq(is_shunned(i), _i == NOTHING);
     ck_assert_int_eq(successor(0) == i, _i != NOTHING);
 }
-END_TEST
 
-START_TEST(a_new_request_dials_without_the_pause_of_the_last_dial)
+TEST(a_new_request_dials_without_the_pause_of_the_last_dial)
 {
     start_dialling();
     run(10);
@@ -253,7 +239,6 @@ START_TEST(a_new_request_dials_without_the_pause_of_the_last_dial)
     run(10);
     ck_assert_uint_eq(peers[PEER].dials_n, 2);
 }
-END_TEST
 
 /* ---- replies and the score ---- */
 
@@ -263,7 +248,8 @@ static const struct {
     int64_t reply_ms, score;
 } replies[] = {{1, 0, 0, 5}, {2, 0, 0, 7}, {2, 60, 0, 7}, {2, 0, 1000, 7}, {2, 0, 1001, 8}};
 
-START_TEST(a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member)
+TEST(a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
+     .loops = ROWS(replies))
 {
     peers[2].life.hold_s = replies[_i].hold_s;
     start_calm(replies[_i].members_n);
@@ -274,11 +260,10 @@ START_TEST(a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_mem
     mesh_frame(peers[1].in, HS_MESH_REPLY);
     ck_assert_int_eq(core_fleet_margin_ms(s.core), 250 * replies[_i].score);
 }
-END_TEST
 
 /* ---- probes ---- */
 
-START_TEST(an_observer_dials_a_suspect_after_half_a_beat_and_the_margin)
+TEST(an_observer_dials_a_suspect_after_half_a_beat_and_the_margin, .loops = 2)
 {
     start_with(1);
     records_arrive(2, 20);
@@ -293,9 +278,8 @@ START_TEST(an_observer_dials_a_suspect_after_half_a_beat_and_the_margin)
     ASSERT_AFTER(_i == 0 ? 500 : 620, peers[i].dials_n > 0);
     ck_assert_uint_eq(COUNTER(mesh_probes), 1);
 }
-END_TEST
 
-START_TEST(an_observer_asks_once_per_beat_and_reports_after_half_a_timeout_without_a_reply)
+TEST(an_observer_asks_once_per_beat_and_reports_after_half_a_timeout_without_a_reply, .loops = 2)
 {
     start_calm(9);
     run(100);
@@ -316,9 +300,8 @@ START_TEST(an_observer_asks_once_per_beat_and_reports_after_half_a_timeout_witho
         lag();
     ASSERT_AFTER(_i == 0 ? 1 : 121, peers[9].is_reported);
 }
-END_TEST
 
-START_TEST(a_node_observes_only_the_five_members_before_it)
+TEST(a_node_observes_only_the_five_members_before_it, .loops = 12)
 {
     uint32_t i = 1 + (uint32_t)_i;
 
@@ -328,9 +311,9 @@ START_TEST(a_node_observes_only_the_five_members_before_it)
     run(TIMEOUT_MS);
     ck_assert_int_eq(peers[i].is_reported, i >= 8);
 }
-END_TEST
 
-START_TEST(a_crash_is_reported_after_the_restart_timeout_unless_the_member_accepts_connections)
+TEST(a_crash_is_reported_after_the_restart_timeout_unless_the_member_accepts_connections,
+     .loops = 2)
 {
     start_calm(9);
     run(100);
@@ -343,46 +326,5 @@ START_TEST(a_crash_is_reported_after_the_restart_timeout_unless_the_member_accep
         ck_assert(!peers[9].is_reported);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_watches_timing");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_neighbour_gets_a_heartbeat_at_the_first_beat_after_3100_ms_of_silence,
-                        0, 2);
-    tcase_add_loop_test(
-        t, every_neighbour_gets_a_heartbeat_at_each_beat_while_the_score_is_above_zero, 0, 2);
-    tcase_add_loop_test(
-        t, a_silent_neighbour_is_suspect_after_a_beat_and_loses_its_link_after_a_timeout, 0, 2);
-    tcase_add_test(
-        t, a_dial_is_missed_after_a_beat_and_a_mute_connection_is_closed_a_timeout_after_it_opens);
-    tcase_add_test(t, a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own);
-    tcase_add_test(t, the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms);
-    tcase_add_loop_test(t, a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered, 0,
-                        2);
-    tcase_add_test(t, a_new_link_that_closes_is_replaced_100_ms_after_its_first_reply);
-    tcase_add_test(t, a_new_inbound_link_postpones_the_dial_by_a_beat);
-    tcase_add_loop_test(t, a_neighbour_is_dialled_only_if_its_link_ends_without_notice, 0, 2);
-    tcase_add_test(t, another_node_at_a_members_address_means_that_the_member_is_gone);
-    tcase_add_loop_test(
-        t, an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts, 0,
-        2);
-    tcase_add_loop_test(t, a_new_process_or_a_loss_ends_the_shunning, 0, PARDONS);
-    tcase_add_test(t, a_new_request_dials_without_the_pause_of_the_last_dial);
-    tcase_add_loop_test(t, a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
-                        0, ROWS(replies));
-    tcase_add_loop_test(t, an_observer_dials_a_suspect_after_half_a_beat_and_the_margin, 0, 2);
-    tcase_add_loop_test(
-        t, an_observer_asks_once_per_beat_and_reports_after_half_a_timeout_without_a_reply, 0, 2);
-    tcase_add_loop_test(t, a_node_observes_only_the_five_members_before_it, 0, 12);
-    tcase_add_loop_test(
-        t, a_crash_is_reported_after_the_restart_timeout_unless_the_member_accepts_connections, 0,
-        2);
-    tcase_add_test(t, a_dial_gets_another_beat_when_the_host_accepts_the_connection);
-    tcase_add_test(t, losses_end_the_shunning_at_most_once_in_two_timeouts);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

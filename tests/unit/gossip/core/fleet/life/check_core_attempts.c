@@ -34,7 +34,8 @@ static const struct {
     {.knows_slots = true, .we_know_slots = true, .is_met = true},
 };
 
-START_TEST(a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_slots)
+TEST(a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_slots,
+     .loops = ROWS(occupants))
 {
     start_from(nodes_conf(1));
     if (occupants[_i].is_stranger)
@@ -49,11 +50,10 @@ START_TEST(a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_sl
     ck_assert_uint_eq(peers[1].got[HS_MSG_PING], 1);
     ck_assert_int_eq(is_listed(1), occupants[_i].is_met);
 }
-END_TEST
 
 enum { REINSTALLED, OTHER_FLEET, UNNAMED, HAS_SLOTS, HAS_LEFT, FORGOTTEN, SUCCESSORS };
 
-START_TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet)
+TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet, .loops = SUCCESSORS)
 {
     start_calm(2);
     if (_i == FORGOTTEN) {
@@ -74,9 +74,8 @@ START_TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet
     run(FLUSH_MS);
     ck_assert_int_eq(is_listed(2), _i == REINSTALLED);
 }
-END_TEST
 
-START_TEST(a_second_seed_that_knows_slots_is_not_met_for_a_minute)
+TEST(a_second_seed_that_knows_slots_is_not_met_for_a_minute)
 {
     peers[1].abilities = peers[2].abilities = 0;
     start_with(0);
@@ -89,9 +88,8 @@ START_TEST(a_second_seed_that_knows_slots_is_not_met_for_a_minute)
     run(ROUND_MS_MAX);
     ck_assert(is_listed(2));
 }
-END_TEST
 
-START_TEST(a_node_that_knows_slots_meets_no_stranger_that_knows_slots)
+TEST(a_node_that_knows_slots_meets_no_stranger_that_knows_slots)
 {
     peers[1].has_slot = true;
     peers[SEED].abilities = 0;
@@ -101,9 +99,8 @@ START_TEST(a_node_that_knows_slots_meets_no_stranger_that_knows_slots)
     ck_assert_uint_gt(peers[SEED].got[HS_MSG_PING], 0);
     ck_assert(!has_own_record(SEED));
 }
-END_TEST
 
-START_TEST(a_seed_in_a_full_mesh_gets_one_handshake_with_meet)
+TEST(a_seed_in_a_full_mesh_gets_one_handshake_with_meet, .loops = 2)
 {
     make_cluster_node(SEED, 0, HS_MESH_NONE);
     struct hs_link l = connect_to_seed();
@@ -118,7 +115,6 @@ START_TEST(a_seed_in_a_full_mesh_gets_one_handshake_with_meet)
     ck_assert(is_listed(SEED));
     ck_assert(!has_own_record(SEED));
 }
-END_TEST
 
 static struct hs_gossip referral_to(uint32_t i)
 {
@@ -126,7 +122,7 @@ static struct hs_gossip referral_to(uint32_t i)
         .id = peers[i].id, .ip = peers[i].ip, .port = 7000, .cport = (uint16_t)(CPORT + i)};
 }
 
-START_TEST(a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobody)
+TEST(a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobody)
 {
     struct hs_gossip gossip = referral_to(1);
 
@@ -141,9 +137,8 @@ START_TEST(a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobo
     ck_assert(has_own_record(SEED));
     ck_assert_uint_eq(peers[1].dials_n, 0);
 }
-END_TEST
 
-START_TEST(the_first_three_referrals_with_a_valid_address_are_dialled)
+TEST(the_first_three_referrals_with_a_valid_address_are_dialled)
 {
     struct hs_gossip gossip[6];
 
@@ -160,9 +155,8 @@ START_TEST(the_first_three_referrals_with_a_valid_address_are_dialled)
     for (uint32_t i = 1; i <= 6; i++)
         ck_assert_uint_eq(peers[i].dials_n, i >= 3 && i <= 5);
 }
-END_TEST
 
-START_TEST(an_overloaded_referral_does_not_pause_the_seeds)
+TEST(an_overloaded_referral_does_not_pause_the_seeds)
 {
     struct hs_gossip gossip = referral_to(1);
 
@@ -175,9 +169,8 @@ START_TEST(an_overloaded_referral_does_not_pause_the_seeds)
     run(1000);
     ck_assert_uint_eq(peers[SEED].dials_n, 2);
 }
-END_TEST
 
-START_TEST(a_repeated_reply_causes_no_second_introduction)
+TEST(a_repeated_reply_causes_no_second_introduction)
 {
     struct hs_link l = connect_to_seed();
 
@@ -185,11 +178,10 @@ START_TEST(a_repeated_reply_causes_no_second_introduction)
     hello(l, HS_MSG_PONG);
     ck_assert_uint_eq(peers[SEED].got_items[HS_ITEM_MEMBER], 1);
 }
-END_TEST
 
 enum { INVALID_ID, SEED_LEAVES, WE_LEAVE, REASONS };
 
-START_TEST(an_invalid_id_or_a_leave_on_either_side_ends_the_attempt)
+TEST(an_invalid_id_or_a_leave_on_either_side_ends_the_attempt, .loops = REASONS)
 {
     struct hs_link l = connect_to_seed();
 
@@ -204,18 +196,16 @@ START_TEST(an_invalid_id_or_a_leave_on_either_side_ends_the_attempt)
     ck_assert(!has_own_record(SEED));
     ck_assert(view()->seeds.has_failed[0]);
 }
-END_TEST
 
-START_TEST(a_seed_that_closes_the_connection_fails_without_a_timeout)
+TEST(a_seed_that_closes_the_connection_fails_without_a_timeout)
 {
     closes(connect_to_seed());
     run(FLUSH_MS);
     ck_assert(view()->seeds.has_failed[0]);
     ck_assert_uint_eq(COUNTER(handshake_timeouts), 0);
 }
-END_TEST
 
-START_TEST(a_seed_that_answers_without_admitting_this_node_postpones_a_new_list)
+TEST(a_seed_that_answers_without_admitting_this_node_postpones_a_new_list, .loops = 2)
 {
     bool answers = _i == 1;
 
@@ -228,9 +218,8 @@ START_TEST(a_seed_that_answers_without_admitting_this_node_postpones_a_new_list)
     ck_assert_uint_eq(COUNTER(handshake_timeouts), 1);
     ck_assert_int_eq(view()->has_list, !answers);
 }
-END_TEST
 
-START_TEST(a_seed_whose_record_arrives_by_relay_has_not_failed)
+TEST(a_seed_whose_record_arrives_by_relay_has_not_failed)
 {
     struct hs_link l = connect_to_seed();
 
@@ -242,9 +231,8 @@ START_TEST(a_seed_whose_record_arrives_by_relay_has_not_failed)
     ck_assert_uint_eq(view()->nodes_n, 3);
     ck_assert_uint_eq(view()->seeds.failures_n, 0);
 }
-END_TEST
 
-START_TEST(a_stub_of_the_seed_does_not_complete_the_attempt)
+TEST(a_stub_of_the_seed_does_not_complete_the_attempt)
 {
     hello(connect_to_seed(), HS_MSG_PONG);
     joins(1);
@@ -253,9 +241,8 @@ START_TEST(a_stub_of_the_seed_does_not_complete_the_attempt)
     run(TIMEOUT_MS + FLUSH_MS);
     ck_assert_uint_eq(view()->seeds.failures_n, 1);
 }
-END_TEST
 
-START_TEST(a_seed_that_is_a_direct_member_does_not_take_over_the_connection)
+TEST(a_seed_that_is_a_direct_member_does_not_take_over_the_connection)
 {
     struct hs_link l = connect_to_seed();
 
@@ -266,9 +253,8 @@ START_TEST(a_seed_that_is_a_direct_member_does_not_take_over_the_connection)
     ck_assert(!is_up(l));
     ck_assert_uint_eq(view()->seeds.failures_n, 0);
 }
-END_TEST
 
-START_TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour)
+TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour, .loops = 2)
 {
     bool needs_meet = _i == 1;
     struct hs_link l = connect_to_seed();
@@ -283,9 +269,8 @@ START_TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour)
     ck_assert_uint_eq(extra_abilities(SEED),
                       HS_NAMED_ADMITS | (needs_meet ? HS_NAMED_AUTOMATIC : 0));
 }
-END_TEST
 
-START_TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)
+TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)
 {
     silence(SEED, SEED);
     start_with(0);
@@ -299,34 +284,5 @@ START_TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)
     dial_fails(SEED, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
     ck_assert(!view()->is_rejected);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_attempts");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_loop_test(t, a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_slots,
-                        0, sizeof(occupants) / sizeof(occupants[0]));
-    tcase_add_test(t, a_second_seed_that_knows_slots_is_not_met_for_a_minute);
-    tcase_add_test(t, a_node_that_knows_slots_meets_no_stranger_that_knows_slots);
-    tcase_add_loop_test(t, a_seed_in_a_full_mesh_gets_one_handshake_with_meet, 0, 2);
-    tcase_add_test(t, a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobody);
-    tcase_add_test(t, the_first_three_referrals_with_a_valid_address_are_dialled);
-    tcase_add_test(t, an_overloaded_referral_does_not_pause_the_seeds);
-    tcase_add_test(t, a_repeated_reply_causes_no_second_introduction);
-    tcase_add_loop_test(t, an_invalid_id_or_a_leave_on_either_side_ends_the_attempt, 0, REASONS);
-    tcase_add_test(t, a_seed_that_closes_the_connection_fails_without_a_timeout);
-    tcase_add_loop_test(t, a_seed_that_answers_without_admitting_this_node_postpones_a_new_list, 0,
-                        2);
-    tcase_add_test(t, a_seed_whose_record_arrives_by_relay_has_not_failed);
-    tcase_add_test(t, a_stub_of_the_seed_does_not_complete_the_attempt);
-    tcase_add_test(t, a_seed_that_is_a_direct_member_does_not_take_over_the_connection);
-    tcase_add_loop_test(t, a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour, 0, 2);
-    tcase_add_test(t, a_failed_tls_handshake_is_shown_only_until_the_node_has_joined);
-    tcase_add_loop_test(t, a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet, 0,
-                        SUCCESSORS);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -50,22 +50,20 @@ static uint32_t changes_within(int ms, enum hs_dial_outcome outcome)
     return n;
 }
 
-START_TEST(a_rejection_lasts_while_the_peer_repeats_it)
+TEST(a_rejection_lasts_while_the_peer_repeats_it, .loops = SEEDS_END)
 {
     start((enum seeds)_i, ALIVE);
     ck_assert_uint_eq(changes_within(LONG_MS, HS_DIAL_REJECTED), 1);
     ck_assert_int_eq(view()->exclusion, HS_EXCLUDED_REJECTED);
 }
-END_TEST
 
-START_TEST(a_departed_member_rejects_the_node_only_as_a_seed)
+TEST(a_departed_member_rejects_the_node_only_as_a_seed, .loops = SEEDS_END)
 {
     start((enum seeds)_i, DEPARTED);
     ck_assert_uint_eq(changes_within(LONG_MS, HS_DIAL_REJECTED), _i >= THE_PEER);
 }
-END_TEST
 
-START_TEST(a_rejection_outlasts_a_restart_of_the_peer_but_not_its_absence)
+TEST(a_rejection_outlasts_a_restart_of_the_peer_but_not_its_absence, .loops = 2 * SEEDS_END)
 {
     start((enum seeds)(_i / 2), ALIVE);
     enum hs_dial_outcome absence = _i % 2 == 0 ? HS_DIAL_REFUSED : HS_DIAL_ERROR;
@@ -75,18 +73,5 @@ START_TEST(a_rejection_outlasts_a_restart_of_the_peer_but_not_its_absence)
     ck_assert_uint_eq(changes_within(REJECTION_MS / 4 + BEAT_MS, absence), 1);
     ck_assert_int_eq(view()->exclusion, HS_INCLUDED);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_exclusion");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, NULL, stop);
-    tcase_add_loop_test(t, a_rejection_lasts_while_the_peer_repeats_it, 0, SEEDS_END);
-    tcase_add_loop_test(t, a_departed_member_rejects_the_node_only_as_a_seed, 0, SEEDS_END);
-    tcase_add_loop_test(t, a_rejection_outlasts_a_restart_of_the_peer_but_not_its_absence, 0,
-                        2 * SEEDS_END);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = stop);

@@ -10,7 +10,7 @@ static void set_up(void)
     s.conf.has_seeds = true;
 }
 
-START_TEST(the_only_seed_founds_a_list_once_every_name_is_resolved)
+TEST(the_only_seed_founds_a_list_once_every_name_is_resolved, .loops = 2)
 {
     bool are_resolved = _i == 1;
     struct hs_seed seed = seed_of(SEED);
@@ -30,9 +30,8 @@ START_TEST(the_only_seed_founds_a_list_once_every_name_is_resolved)
     ck_assert_int_eq(view()->has_list, are_resolved);
     ck_assert_uint_eq(view()->seeds.failures_n, 0);
 }
-END_TEST
 
-START_TEST(a_seed_without_an_address_is_not_dialled_and_may_be_another_node)
+TEST(a_seed_without_an_address_is_not_dialled_and_may_be_another_node)
 {
     start_with(0);
     set_seeds(&(struct hs_seed){0}, 1, true);
@@ -42,9 +41,8 @@ START_TEST(a_seed_without_an_address_is_not_dialled_and_may_be_another_node)
     ck_assert(!view()->seeds.is_only_seed);
     ck_assert(!view()->has_list);
 }
-END_TEST
 
-START_TEST(two_seeds_with_one_address_share_an_attempt)
+TEST(two_seeds_with_one_address_share_an_attempt)
 {
     struct hs_seed seeds[] = {seed_of(SEED), seed_of(SEED)};
 
@@ -56,9 +54,8 @@ START_TEST(two_seeds_with_one_address_share_an_attempt)
     ck_assert_uint_eq(peers[SEED].dials_n, 1);
     ck_assert_uint_eq(COUNTER(handshakes_refused), 1);
 }
-END_TEST
 
-START_TEST(a_new_seed_is_dialled_within_200_ms_per_member)
+TEST(a_new_seed_is_dialled_within_200_ms_per_member, .loops = 2)
 {
     bool is_member = _i == 1;
 
@@ -72,9 +69,8 @@ START_TEST(a_new_seed_is_dialled_within_200_ms_per_member)
     run(is_member ? 400 : FLUSH_MS);
     ck_assert_uint_eq(peers[SEED + 1].dials_n, 1);
 }
-END_TEST
 
-START_TEST(a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_find)
+TEST(a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_find, .loops = 3)
 {
     bool is_seed = _i != 0, is_refused = _i != 1;
     struct hs_seed seeds[] = {seed_of(SEED), {.ip = "10.0.0.5", .cport = s.conf.cport}};
@@ -93,9 +89,8 @@ START_TEST(a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_
     run(2 * FLUSH_MS);
     ck_assert_int_eq(view()->has_list, is_seed && is_refused);
 }
-END_TEST
 
-START_TEST(a_restarted_member_waits_for_no_silent_seed_that_had_departed)
+TEST(a_restarted_member_waits_for_no_silent_seed_that_had_departed, .loops = 2)
 {
     bool has_departed = _i == 1;
     struct hs_topo *boot = nodes_conf(1);
@@ -108,10 +103,9 @@ START_TEST(a_restarted_member_waits_for_no_silent_seed_that_had_departed)
     run(FOUNDING_MS + 2 * BEAT_MS);
     ck_assert_int_eq(view()->has_list, has_departed);
 }
-END_TEST
 
 /* The pause grows to 10 s, and varies by half of its length. */
-START_TEST(an_isolated_node_dials_a_contact_less_and_less_often)
+TEST(an_isolated_node_dials_a_contact_less_and_less_often)
 {
     peers[1].host = HOST_REFUSES;
     start_from(nodes_conf(1));
@@ -123,9 +117,8 @@ START_TEST(an_isolated_node_dials_a_contact_less_and_less_often)
     ck_assert_uint_ge(peers[1].dials_n, 2);
     ck_assert_uint_le(peers[1].dials_n, 7);
 }
-END_TEST
 
-START_TEST(a_member_drops_a_contact_after_72_hours)
+TEST(a_member_drops_a_contact_after_72_hours, .loops = 2)
 {
     s.conf.reap_after_ms = peers[2].life.reap_after_ms = 100 * HOUR_MS;
     peers[1].host = HOST_REFUSES;
@@ -136,9 +129,8 @@ START_TEST(a_member_drops_a_contact_after_72_hours)
     run(0);
     ck_assert_int_eq(hs_topo_find(saved(), &peers[1].id) != HS_TOPO_NONE, _i == 0);
 }
-END_TEST
 
-START_TEST(nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address)
+TEST(nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address)
 {
     s.conf.tls_cluster = true;
     peers[2].ip = "";
@@ -151,9 +143,8 @@ START_TEST(nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_add
     ck_assert_uint_eq(t->nodes[1].tls_port, 7000);
     ck_assert_uint_eq(t->nodes[1].port, 0);
 }
-END_TEST
 
-START_TEST(the_current_epoch_starts_no_lower_than_the_saved_config_epoch)
+TEST(the_current_epoch_starts_no_lower_than_the_saved_config_epoch)
 {
     struct hs_topo *boot = nodes_conf(0);
 
@@ -162,9 +153,8 @@ START_TEST(the_current_epoch_starts_no_lower_than_the_saved_config_epoch)
     start_from(boot);
     ck_assert_uint_eq(view()->current_epoch, 5);
 }
-END_TEST
 
-START_TEST(a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats)
+TEST(a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats)
 {
     peers[1].fleet = peers[1].flags = 0;
     start_with(1);
@@ -173,9 +163,8 @@ START_TEST(a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats)
     run(5 * BEAT_MS);
     ck_assert(view()->has_list);
 }
-END_TEST
 
-START_TEST(a_new_node_waits_with_a_neighbour_that_misses_most_members)
+TEST(a_new_node_waits_with_a_neighbour_that_misses_most_members)
 {
     peers[1].flags = HS_MESH_NO_LIST | HS_MESH_MISSES_MOST;
     start_with(1);
@@ -184,9 +173,8 @@ START_TEST(a_new_node_waits_with_a_neighbour_that_misses_most_members)
     run(2 * BEAT_MS);
     ck_assert(view()->has_list);
 }
-END_TEST
 
-START_TEST(an_equal_hash_completes_the_list_without_an_end_mark)
+TEST(an_equal_hash_completes_the_list_without_an_end_mark)
 {
     peers[1].flags = 0;
     start_with(1);
@@ -194,9 +182,8 @@ START_TEST(an_equal_hash_completes_the_list_without_an_end_mark)
     mesh_frame_with(peers[1].in, (struct hs_mesh_hdr){.hash = s.core->mesh.hash});
     ck_assert(view()->has_list);
 }
-END_TEST
 
-START_TEST(a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections)
+TEST(a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections)
 {
     s.conf.has_seeds = false;
     peers[1].host = peers[2].host = HOST_REFUSES;
@@ -206,9 +193,8 @@ START_TEST(a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connectio
     run(2 * FLUSH_MS);
     ck_assert(view()->has_list);
 }
-END_TEST
 
-START_TEST(a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat)
+TEST(a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat, .loops = 2)
 {
     peers[1].flags = HS_MESH_NO_LIST | HS_MESH_TABLE_END;
     start_with(1);
@@ -227,9 +213,8 @@ START_TEST(a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_
     ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], summaries_n + 1 + (_i == 1));
     ck_assert(!view()->has_list);
 }
-END_TEST
 
-START_TEST(a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts)
+TEST(a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts)
 {
     peers[1].flags = HS_MESH_NO_LIST;
     start_with(1);
@@ -244,9 +229,8 @@ START_TEST(a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts)
                       summaries_n); /* its table is on the way */
     ASSERT_AFTER(6000 - FLUSH_MS, published()->has_list);
 }
-END_TEST
 
-START_TEST(a_join_burst_postpones_a_new_list)
+TEST(a_join_burst_postpones_a_new_list, .loops = 2)
 {
     for (uint32_t i = 1; i <= 10; i++)
         peers[i].flags |= HS_MESH_NO_LIST;
@@ -257,9 +241,8 @@ START_TEST(a_join_burst_postpones_a_new_list)
     records_arrive(2, 4 + (uint32_t)_i);
     ASSERT_AFTER(_i == 0 ? 1000 : 500 + 4 * BEAT_MS, view()->has_list);
 }
-END_TEST
 
-START_TEST(a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half)
+TEST(a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half, .loops = 2)
 {
     s.conf.has_seeds = false;
     for (uint32_t i = 1; i <= 4; i++)
@@ -268,9 +251,8 @@ START_TEST(a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half)
     RUN_UNTIL(view()->has_list);
     ck_assert_int_eq(script.waited_ms, _i == 0 ? FOUNDING_MS + 1 : KEEP_MS);
 }
-END_TEST
 
-START_TEST(a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact)
+TEST(a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, .loops = 2)
 {
     s.conf.has_seeds = false;
     silence(1, 1);
@@ -284,9 +266,8 @@ START_TEST(a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact)
         hello(accepts(1), HS_MSG_PONG);
     ASSERT_AFTER(FOUNDING_MS, view()->has_list);
 }
-END_TEST
 
-START_TEST(a_seed_that_is_being_dialled_as_a_living_contact_is_awaited)
+TEST(a_seed_that_is_being_dialled_as_a_living_contact_is_awaited)
 {
     silence(1, 1);
     start_from(nodes_conf(1));
@@ -295,37 +276,5 @@ START_TEST(a_seed_that_is_being_dialled_as_a_living_contact_is_awaited)
     run(BEAT_MS);
     ck_assert(!view()->seeds.is_only_seed);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_join");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_loop_test(t, the_only_seed_founds_a_list_once_every_name_is_resolved, 0, 2);
-    tcase_add_test(t, a_seed_without_an_address_is_not_dialled_and_may_be_another_node);
-    tcase_add_test(t, two_seeds_with_one_address_share_an_attempt);
-    tcase_add_loop_test(t, a_new_seed_is_dialled_within_200_ms_per_member, 0, 2);
-    tcase_add_loop_test(
-        t, a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_find, 0, 3);
-    tcase_add_loop_test(t, a_restarted_member_waits_for_no_silent_seed_that_had_departed, 0, 2);
-    tcase_add_test(t, an_isolated_node_dials_a_contact_less_and_less_often);
-    tcase_add_loop_test(t, a_member_drops_a_contact_after_72_hours, 0, 2);
-    tcase_add_test(t, nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address);
-    tcase_add_test(t, the_current_epoch_starts_no_lower_than_the_saved_config_epoch);
-    tcase_add_test(t, a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats);
-    tcase_add_test(t, a_new_node_waits_with_a_neighbour_that_misses_most_members);
-    tcase_add_test(t, an_equal_hash_completes_the_list_without_an_end_mark);
-    tcase_add_test(t, a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections);
-    tcase_add_loop_test(
-        t, a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat, 0, 2);
-    tcase_add_test(t, a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts);
-    tcase_add_loop_test(t, a_join_burst_postpones_a_new_list, 0, 2);
-    tcase_add_loop_test(t, a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half, 0,
-                        2);
-    tcase_add_loop_test(t, a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, 0, 2);
-    tcase_add_test(t, a_seed_that_is_being_dialled_as_a_living_contact_is_awaited);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -37,7 +37,7 @@ static void assert_round_pause(int64_t mean_ms)
     assert_pause((struct hs_event){0}, mean_ms);
 }
 
-START_TEST(an_isolated_node_doubles_its_pause_between_rounds_from_250_ms_to_3_s)
+TEST(an_isolated_node_doubles_its_pause_between_rounds_from_250_ms_to_3_s)
 {
     static const int64_t means_ms[] = {250, 500, 1000, 2000, 3000, 3000};
 
@@ -49,7 +49,6 @@ START_TEST(an_isolated_node_doubles_its_pause_between_rounds_from_250_ms_to_3_s)
         ck_assert(!view()->seeds.has_failed[0]); /* the new round has not failed yet */
     }
 }
-END_TEST
 
 /* Every member is a neighbour, so the core dials only its seed. */
 static void start_member_of(uint32_t members_n)
@@ -65,15 +64,14 @@ static const struct {
     int64_t mean_ms;
 } fleets[] = {{1, 4000}, {10, 5000}, {41, 20000}, {101, 20200}};
 
-START_TEST(a_members_pause_between_rounds_grows_with_the_fleet)
+TEST(a_members_pause_between_rounds_grows_with_the_fleet, .loops = ROWS(fleets))
 {
     start_member_of(fleets[_i].members_n);
     for (int k = 0; k < (_i < 3 ? 4 : 1); k++)
         assert_round_pause(fleets[_i].mean_ms);
 }
-END_TEST
 
-START_TEST(a_fleet_that_shrinks_cuts_the_pause_to_twice_the_new_mean)
+TEST(a_fleet_that_shrinks_cuts_the_pause_to_twice_the_new_mean)
 {
     start_member_of(41);
     dial_fails(SEED, (struct hs_event){0});
@@ -82,9 +80,8 @@ START_TEST(a_fleet_that_shrinks_cuts_the_pause_to_twice_the_new_mean)
         forget(i);
     ASSERT_AFTER(8000, peers[SEED].dials_n == 2);
 }
-END_TEST
 
-START_TEST(only_a_new_seed_shortens_a_members_pause)
+TEST(only_a_new_seed_shortens_a_members_pause, .loops = 2)
 {
     bool is_new = _i == 1;
 
@@ -98,9 +95,8 @@ START_TEST(only_a_new_seed_shortens_a_members_pause)
     next_dial();
     ck_assert(is_new ? was_drawn(dice, script.waited_ms, 400) : script.waited_ms >= 1990);
 }
-END_TEST
 
-START_TEST(the_next_seed_is_dialled_after_250_ms_until_eight_dials_are_pending)
+TEST(the_next_seed_is_dialled_after_250_ms_until_eight_dials_are_pending)
 {
     start_with(0);
     set_first_seeds(10);
@@ -111,7 +107,6 @@ START_TEST(the_next_seed_is_dialled_after_250_ms_until_eight_dials_are_pending)
     ck_assert_uint_eq(script.dials_n, 8);
     ck_assert_uint_eq(COUNTER(handshakes_refused), 2);
 }
-END_TEST
 
 static void wait_in_handshake(int64_t ms)
 {
@@ -120,7 +115,7 @@ static void wait_in_handshake(int64_t ms)
 }
 
 /* The mean is three times the wait, of which at most 5 s count, and 1 ms. */
-START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_wait)
+TEST(a_joiner_that_is_shed_pauses_for_three_times_its_wait)
 {
     start_with(0);
     set_first_seeds(10);
@@ -132,9 +127,8 @@ START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_wait)
     wait_in_handshake(6999);
     assert_pause((struct hs_event){.dial_failed.outcome = HS_DIAL_SHED}, 15001);
 }
-END_TEST
 
-START_TEST(a_seed_that_hangs_delays_the_next_seed_by_seven_seconds)
+TEST(a_seed_that_hangs_delays_the_next_seed_by_seven_seconds)
 {
     start_with(0);
     set_first_seeds(10);
@@ -142,9 +136,8 @@ START_TEST(a_seed_that_hangs_delays_the_next_seed_by_seven_seconds)
     wait_in_handshake(0);
     ASSERT_AFTER(7000, script.dials_n == 2);
 }
-END_TEST
 
-START_TEST(a_handshake_that_times_out_is_no_reason_to_pause)
+TEST(a_handshake_that_times_out_is_no_reason_to_pause)
 {
     start_with(0);
     set_first_seeds(1);
@@ -154,9 +147,8 @@ START_TEST(a_handshake_that_times_out_is_no_reason_to_pause)
     run(3000);
     ck_assert_uint_ge(script.dials_n, 2);
 }
-END_TEST
 
-START_TEST(a_joiner_with_a_delay_waits_longer_for_its_seed)
+TEST(a_joiner_with_a_delay_waits_longer_for_its_seed)
 {
     start_with(0);
     set_first_seeds(10);
@@ -165,9 +157,9 @@ START_TEST(a_joiner_with_a_delay_waits_longer_for_its_seed)
     core_fleet_lagged(s.core, 100);
     ASSERT_AFTER(700, script.dials_n == 2);
 }
-END_TEST
 
-START_TEST(a_handshake_counts_as_a_failure_only_if_the_seed_hangs)
+TEST(a_handshake_counts_as_a_failure_only_if_the_seed_hangs, .from = HS_DIAL_DEFERRED,
+     .loops = HS_DIAL_HUNG + 1)
 {
     start_with(0);
     set_first_seeds(1);
@@ -175,9 +167,8 @@ START_TEST(a_handshake_counts_as_a_failure_only_if_the_seed_hangs)
     dial_fails(SEED, (struct hs_event){.dial_failed.outcome = (uint8_t)_i});
     ck_assert_uint_eq(view()->seeds.failures_n, _i == HS_DIAL_HUNG);
 }
-END_TEST
 
-START_TEST(a_seed_that_is_no_longer_configured_cannot_fail)
+TEST(a_seed_that_is_no_longer_configured_cannot_fail)
 {
     start_with(0);
     set_first_seeds(2);
@@ -186,18 +177,16 @@ START_TEST(a_seed_that_is_no_longer_configured_cannot_fail)
     dial_fails(SEED + 1, (struct hs_event){0});
     ck_assert_uint_eq(view()->seeds.failures_n, 0);
 }
-END_TEST
 
-START_TEST(a_member_dials_no_seed_that_it_lists)
+TEST(a_member_dials_no_seed_that_it_lists)
 {
     start_with(1);
     set_seed(1);
     run(20000);
     ck_assert_uint_eq(script.dials_n, 0);
 }
-END_TEST
 
-START_TEST(a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats)
+TEST(a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats, .loops = 2)
 {
     peers[1].flags = 0;
     start_with(0);
@@ -209,7 +198,6 @@ START_TEST(a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats
         record_arrives(2);
     ASSERT_AFTER(6000, script.dials_n > 0);
 }
-END_TEST
 
 /* ---- contacts, which the core tries only during a review ---- */
 
@@ -224,7 +212,7 @@ static void assert_contact_pause(int64_t mean_ms)
         was_drawn(dice, s.core->fleet.join.contacts_at - s.now.mono.ms - mean_ms / 2, mean_ms));
 }
 
-START_TEST(an_isolated_node_doubles_its_pause_between_contacts_up_to_10_s)
+TEST(an_isolated_node_doubles_its_pause_between_contacts_up_to_10_s)
 {
     static const int64_t means_ms[] = {1000, 3000, 7000, 10000, 10000, 10000, 10000};
 
@@ -233,9 +221,8 @@ START_TEST(an_isolated_node_doubles_its_pause_between_contacts_up_to_10_s)
     for (int k = 0; k < ROWS(means_ms); k++)
         assert_contact_pause(means_ms[k]);
 }
-END_TEST
 
-START_TEST(an_isolated_node_starts_with_its_first_three_saved_contacts)
+TEST(an_isolated_node_starts_with_its_first_three_saved_contacts)
 {
     silence(1, 5);
     start_from(nodes_conf(5));
@@ -243,14 +230,14 @@ START_TEST(an_isolated_node_starts_with_its_first_three_saved_contacts)
     for (uint32_t i = 1; i <= 5; i++)
         ck_assert_uint_eq(peers[i].dials_n, i <= 3);
 }
-END_TEST
 
 static const struct {
     uint32_t members_n;
     int64_t mean_ms;
 } callers[] = {{1, 3000}, {4, 5000}};
 
-START_TEST(a_member_dials_one_contact_after_a_second_per_member_and_both_once_it_is_isolated)
+TEST(a_member_dials_one_contact_after_a_second_per_member_and_both_once_it_is_isolated,
+     .loops = ROWS(callers))
 {
     uint32_t last = 2 + callers[_i].members_n;
 
@@ -269,34 +256,5 @@ START_TEST(a_member_dials_one_contact_after_a_second_per_member_and_both_once_it
     ck_assert_int_eq(script.waited_ms, 0);
     ck_assert_uint_eq(script.dials_n, 5);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_join_pauses");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, an_isolated_node_doubles_its_pause_between_rounds_from_250_ms_to_3_s);
-    tcase_add_loop_test(t, a_members_pause_between_rounds_grows_with_the_fleet, 0, ROWS(fleets));
-    tcase_add_test(t, a_fleet_that_shrinks_cuts_the_pause_to_twice_the_new_mean);
-    tcase_add_loop_test(t, only_a_new_seed_shortens_a_members_pause, 0, 2);
-    tcase_add_test(t, the_next_seed_is_dialled_after_250_ms_until_eight_dials_are_pending);
-    tcase_add_test(t, a_joiner_that_is_shed_pauses_for_three_times_its_wait);
-    tcase_add_test(t, a_seed_that_hangs_delays_the_next_seed_by_seven_seconds);
-    tcase_add_test(t, a_handshake_that_times_out_is_no_reason_to_pause);
-    tcase_add_loop_test(t, a_handshake_counts_as_a_failure_only_if_the_seed_hangs, HS_DIAL_DEFERRED,
-                        HS_DIAL_HUNG + 1);
-    tcase_add_test(t, a_seed_that_is_no_longer_configured_cannot_fail);
-    tcase_add_test(t, a_member_dials_no_seed_that_it_lists);
-    tcase_add_loop_test(t, a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats, 0,
-                        2);
-    tcase_add_test(t, an_isolated_node_doubles_its_pause_between_contacts_up_to_10_s);
-    tcase_add_test(t, an_isolated_node_starts_with_its_first_three_saved_contacts);
-    tcase_add_loop_test(
-        t, a_member_dials_one_contact_after_a_second_per_member_and_both_once_it_is_isolated, 0,
-        ROWS(callers));
-    tcase_add_test(t, a_joiner_with_a_delay_waits_longer_for_its_seed);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = set_up, .teardown = stop);

@@ -3,7 +3,7 @@
 #include "fleet/life/lifecycle.h"
 #include "hs_test.h"
 
-START_TEST(only_a_meet_brings_a_departed_node_back)
+TEST(only_a_meet_brings_a_departed_node_back)
 {
     for (int event = LIFE_LINKED; event <= LIFE_MEET; event++) {
         enum hs_life after_left = life_next(HS_LIFE_LEFT, (enum life_event)event);
@@ -11,9 +11,8 @@ START_TEST(only_a_meet_brings_a_departed_node_back)
         ck_assert_int_ge(life_next(HS_LIFE_LEAVING, (enum life_event)event), HS_LIFE_LEAVING);
     }
 }
-END_TEST
 
-START_TEST(the_younger_clone_yields_unless_its_rival_is_down)
+TEST(the_younger_clone_yields_unless_its_rival_is_down)
 {
     struct life_rival rival = {.uptime_ms = 5999, .timeout_ms = 3000};
     ck_assert(life_yields(&rival));
@@ -24,25 +23,12 @@ START_TEST(the_younger_clone_yields_unless_its_rival_is_down)
     rival.is_down = true;
     ck_assert(!life_yields(&rival));
 }
-END_TEST
 
-START_TEST(a_member_that_others_may_have_reaped_is_not_trusted)
+TEST(a_member_that_others_may_have_reaped_is_not_trusted)
 {
     ck_assert(life_admits_down(53999, 60000, 3000) && !life_admits_down(54000, 60000, 3000));
     ck_assert(life_admits_down(499, 1000, 3000) && !life_admits_down(500, 1000, 3000));
     ck_assert(!life_outlasts(53999, 60000, 3000) && life_outlasts(54000, 60000, 3000));
     ck_assert(!life_outlasts(2999, 1000, 3000) && life_outlasts(3000, 1000, 3000));
     ck_assert(life_admits_down(8999, 15000, 3000) && !life_admits_down(9000, 15000, 3000));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("core_lifecycle");
-    TCase *t = tcase_create("all");
-    tcase_add_test(t, only_a_meet_brings_a_departed_node_back);
-    tcase_add_test(t, the_younger_clone_yields_unless_its_rival_is_down);
-    tcase_add_test(t, a_member_that_others_may_have_reaped_is_not_trusted);
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

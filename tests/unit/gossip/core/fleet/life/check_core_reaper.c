@@ -11,7 +11,7 @@ static void fill_table(uint32_t first, uint32_t members_n)
         record_arrives(i);
 }
 
-START_TEST(a_nearly_full_table_loses_the_member_that_has_been_down_longest)
+TEST(a_nearly_full_table_loses_the_member_that_has_been_down_longest)
 {
     s.opts.nodes_max = TABLE;
     peers[5].life.reap_after_ms = 0;
@@ -29,9 +29,8 @@ START_TEST(a_nearly_full_table_loses_the_member_that_has_been_down_longest)
     ck_assert_uint_eq(view()->nodes_n, CROWD - 1);
     ck_assert_uint_eq(COUNTER(reaped_early), 1);
 }
-END_TEST
 
-START_TEST(a_full_table_keeps_its_living_members_and_refuses_a_new_member)
+TEST(a_full_table_keeps_its_living_members_and_refuses_a_new_member)
 {
     s.opts.nodes_max = TABLE;
     start_with(1);
@@ -42,9 +41,8 @@ START_TEST(a_full_table_keeps_its_living_members_and_refuses_a_new_member)
     ck_assert(!is_listed(TABLE));
     ck_assert_uint_eq(script.notes[HS_NOTE_TABLE_FULL], 1);
 }
-END_TEST
 
-START_TEST(a_member_that_is_down_does_not_crowd_the_table)
+TEST(a_member_that_is_down_does_not_crowd_the_table)
 {
     s.opts.nodes_max = TABLE;
     start_with(1);
@@ -52,9 +50,8 @@ START_TEST(a_member_that_is_down_does_not_crowd_the_table)
     failed_record_arrives(TABLE, 0);
     ck_assert(!is_listed(TABLE));
 }
-END_TEST
 
-START_TEST(voters_replicas_their_masters_and_members_without_a_reap_time_stay)
+TEST(voters_replicas_their_masters_and_members_without_a_reap_time_stay)
 {
     enum { VOTER = 2, MASTER, REPLICA, PERMANENT, PLAIN };
 
@@ -69,9 +66,8 @@ START_TEST(voters_replicas_their_masters_and_members_without_a_reap_time_stay)
     for (uint32_t i = VOTER; i <= PLAIN; i++)
         ck_assert_int_eq(is_listed(i), i != PLAIN);
 }
-END_TEST
 
-START_TEST(a_member_in_service_gets_time_to_refute_an_old_verdict)
+TEST(a_member_in_service_gets_time_to_refute_an_old_verdict, .loops = 2)
 {
     bool refutes = _i == 1;
 
@@ -87,9 +83,8 @@ START_TEST(a_member_in_service_gets_time_to_refute_an_old_verdict)
     run(3 * TIMEOUT_MS);
     ck_assert_uint_eq(COUNTER(reaped), !refutes);
 }
-END_TEST
 
-START_TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
+TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
 {
     enum { DOWN = 130, LEFT_MS = 2 * TIMEOUT_MS + BEAT_MS };
 
@@ -105,9 +100,8 @@ START_TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
     step((struct hs_event){.type = HS_EV_TICK});
     ck_assert_uint_eq(COUNTER(reaped), DOWN);
 }
-END_TEST
 
-START_TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
+TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
 {
     peers[2].mesh = HS_MESH_CAPABLE;
     peers[2].fleet = 0;
@@ -121,9 +115,8 @@ START_TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
     run(REAP_MS / 2);
     ck_assert(!is_listed(2));
 }
-END_TEST
 
-START_TEST(a_short_stall_counts_as_down_time_for_a_status_that_has_waited)
+TEST(a_short_stall_counts_as_down_time_for_a_status_that_has_waited)
 {
     enum { STALL_MS = REAP_MS / 2 };
 
@@ -135,9 +128,8 @@ START_TEST(a_short_stall_counts_as_down_time_for_a_status_that_has_waited)
     run(2 * BEAT_MS);
     ck_assert(!is_listed(2));
 }
-END_TEST
 
-START_TEST(a_stall_as_long_as_the_reap_time_turns_members_into_contacts)
+TEST(a_stall_as_long_as_the_reap_time_turns_members_into_contacts)
 {
     start_with(2);
     stall(REAP_MS);
@@ -147,7 +139,6 @@ START_TEST(a_stall_as_long_as_the_reap_time_turns_members_into_contacts)
     run(BEAT_MS);
     ck_assert(is_listed(1) && is_listed(2));
 }
-END_TEST
 
 /* ---- fleet members in a named cluster that is no fleet ---- */
 
@@ -169,7 +160,7 @@ static void final_record_arrives(uint32_t i)
     record_arrives(i);
 }
 
-START_TEST(a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member)
+TEST(a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member)
 {
     start_cluster();
     final_record_arrives(2);
@@ -179,9 +170,8 @@ START_TEST(a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member)
     ck_assert(!is_listed(2));
     ck_assert(is_listed(3));
 }
-END_TEST
 
-START_TEST(a_voter_or_a_member_without_a_reap_time_cannot_leave)
+TEST(a_voter_or_a_member_without_a_reap_time_cannot_leave, .loops = 2)
 {
     start_cluster();
     if (_i == 0)
@@ -191,9 +181,8 @@ START_TEST(a_voter_or_a_member_without_a_reap_time_cannot_leave)
     final_record_arrives(2);
     ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
 }
-END_TEST
 
-START_TEST(a_member_that_is_down_may_take_the_last_spare_place)
+TEST(a_member_that_is_down_may_take_the_last_spare_place)
 {
     s.opts.nodes_max = TABLE;
     start_with(1);
@@ -201,9 +190,8 @@ START_TEST(a_member_that_is_down_may_take_the_last_spare_place)
     failed_record_arrives(TABLE, 0);
     ck_assert(is_listed(TABLE));
 }
-END_TEST
 
-START_TEST(a_nearly_full_table_may_lose_its_first_member)
+TEST(a_nearly_full_table_may_lose_its_first_member)
 {
     s.opts.nodes_max = TABLE;
     start_with(2);
@@ -212,9 +200,8 @@ START_TEST(a_nearly_full_table_may_lose_its_first_member)
     run(BEAT_MS);
     ck_assert(!is_listed(1));
 }
-END_TEST
 
-START_TEST(a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left)
+TEST(a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left, .loops = 2)
 {
     bool has_left = _i == 1;
 
@@ -231,7 +218,6 @@ START_TEST(a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left)
     ck_assert(!is_listed(1));
     ck_assert_int_eq(hs_topo_find(saved(), &peers[1].id) != HS_TOPO_NONE, !has_left);
 }
-END_TEST
 
 static int64_t next_sweep_ms(void)
 {
@@ -240,7 +226,7 @@ static int64_t next_sweep_ms(void)
     return s.core->fleet.sweep_at - s.now.mono.ms;
 }
 
-START_TEST(sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_retried_each_beat)
+TEST(sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_retried_each_beat)
 {
     start_with(3);
     ck_assert_int_eq(next_sweep_ms(), 10000);
@@ -250,9 +236,8 @@ START_TEST(sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_r
     run(1);
     ck_assert_int_eq(next_sweep_ms(), BEAT_MS);
 }
-END_TEST
 
-START_TEST(a_stall_that_drops_only_failed_members_leaves_the_list_complete)
+TEST(a_stall_that_drops_only_failed_members_leaves_the_list_complete)
 {
     s.conf.has_seeds = true;
     peers[2].life.reap_after_ms = 10000;
@@ -263,41 +248,13 @@ START_TEST(a_stall_that_drops_only_failed_members_leaves_the_list_complete)
     ck_assert(!is_listed(2));
     ck_assert(view()->has_list);
 }
-END_TEST
 
-START_TEST(only_a_stall_of_a_whole_timeout_counts_as_down_time)
+TEST(only_a_stall_of_a_whole_timeout_counts_as_down_time, .loops = 2)
 {
     start_with(2);
     stall_past_tick(2999 + _i);
     status_arrives(2, HS_MESH_FAIL);
     ck_assert_int_eq(s.now.mono.ms - past_of(s.core, ix_of(2))->absent_at, _i == 0 ? 0 : 3000);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_reaper");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, a_nearly_full_table_loses_the_member_that_has_been_down_longest);
-    tcase_add_test(t, a_full_table_keeps_its_living_members_and_refuses_a_new_member);
-    tcase_add_test(t, a_member_that_is_down_does_not_crowd_the_table);
-    tcase_add_test(t, voters_replicas_their_masters_and_members_without_a_reap_time_stay);
-    tcase_add_loop_test(t, a_member_in_service_gets_time_to_refute_an_old_verdict, 0, 2);
-    tcase_add_test(t, a_step_reaps_at_most_100_members_and_the_next_step_continues);
-    tcase_add_test(t, a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down);
-    tcase_add_test(t, a_short_stall_counts_as_down_time_for_a_status_that_has_waited);
-    tcase_add_test(t, a_stall_as_long_as_the_reap_time_turns_members_into_contacts);
-    tcase_add_test(t, a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member);
-    tcase_add_loop_test(t, a_voter_or_a_member_without_a_reap_time_cannot_leave, 0, 2);
-    tcase_add_test(t, a_member_that_is_down_may_take_the_last_spare_place);
-    tcase_add_test(t, a_nearly_full_table_may_lose_its_first_member);
-    tcase_add_loop_test(t, a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left, 0, 2);
-    tcase_add_test(
-        t, sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_retried_each_beat);
-    tcase_add_test(t, a_stall_that_drops_only_failed_members_leaves_the_list_complete);
-    tcase_add_loop_test(t, only_a_stall_of_a_whole_timeout_counts_as_down_time, 0, 2);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -10,7 +10,7 @@ static void announces_restart(uint32_t i, uint32_t grace_ms)
     leaves(i);
 }
 
-START_TEST(a_member_is_ok_for_its_grace_and_then_fails_or_leaves)
+TEST(a_member_is_ok_for_its_grace_and_then_fails_or_leaves, .loops = 2)
 {
     start_calm(4);
     peers[PEER].life.leaves_after_grace = _i == 1;
@@ -23,9 +23,8 @@ START_TEST(a_member_is_ok_for_its_grace_and_then_fails_or_leaves)
     ck_assert(!shown(PEER)->is_restarting);
     ck_assert_uint_eq(script.notes[HS_NOTE_NOT_RESTARTED], 1);
 }
-END_TEST
 
-START_TEST(a_return_ends_the_grace_without_a_failure)
+TEST(a_return_ends_the_grace_without_a_failure)
 {
     start_calm(4);
     announces_restart(PEER, GRACE_MS);
@@ -38,9 +37,8 @@ START_TEST(a_return_ends_the_grace_without_a_failure)
     ck_assert_uint_eq(script.notes[HS_NOTE_NOT_RESTARTED], 0);
     ck_assert_uint_eq(COUNTER(fail_cleared), 0);
 }
-END_TEST
 
-START_TEST(each_member_has_its_own_grace)
+TEST(each_member_has_its_own_grace)
 {
     start_calm(6);
     announces_restart(PEER, GRACE_MS);
@@ -48,9 +46,8 @@ START_TEST(each_member_has_its_own_grace)
     ASSERT_AFTER(GRACE_MS / 2, state_of(PEER + 1) == HS_MEMBER_FAIL);
     ASSERT_AFTER(GRACE_MS / 2, state_of(PEER) == HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(a_node_that_hears_late_grants_only_the_rest_of_the_grace)
+TEST(a_node_that_hears_late_grants_only_the_rest_of_the_grace)
 {
     enum { NEW = 9 };
 
@@ -61,9 +58,8 @@ START_TEST(a_node_that_hears_late_grants_only_the_rest_of_the_grace)
     ck_assert_int_eq(state_of(NEW), HS_MEMBER_OK);
     ASSERT_AFTER(2000, state_of(NEW) == HS_MEMBER_FAIL);
 }
-END_TEST
 
-START_TEST(a_stalled_node_counts_the_time_for_which_the_announcement_was_unread)
+TEST(a_stalled_node_counts_the_time_for_which_the_announcement_was_unread, .loops = 3)
 {
     enum { STALL_MS = 5000 };
     /* The first clock and the last clock are wrong. */
@@ -80,9 +76,8 @@ START_TEST(a_stalled_node_counts_the_time_for_which_the_announcement_was_unread)
     ck_assert_int_le(counted_ms, unread_ms[_i]);
     ck_assert_int_ge(counted_ms, unread_ms[_i] - BEAT_MS);
 }
-END_TEST
 
-START_TEST(the_final_record_has_the_grace_rounded_up)
+TEST(the_final_record_has_the_grace_rounded_up, .loops = 4)
 {
     static const uint32_t asked_ms[] = {1, 10000, 10001, HS_GRACE_MS_MAX};
     static const uint32_t sent_ms[] = {100, 10000, 10100, HS_GRACE_MS_MAX};
@@ -96,9 +91,8 @@ START_TEST(the_final_record_has_the_grace_rounded_up)
     ck_assert_uint_eq(peers[SELF].life.grace_ms, sent_ms[_i]);
     ck_assert_int_eq(peers[SELF].life.leaves_after_grace, _i % 2 == 1);
 }
-END_TEST
 
-START_TEST(a_silent_suspect_does_not_use_up_the_grace)
+TEST(a_silent_suspect_does_not_use_up_the_grace)
 {
     start_calm(4);
     silence(2, 4);
@@ -109,9 +103,8 @@ START_TEST(a_silent_suspect_does_not_use_up_the_grace)
     ck_assert_int_gt(script.waited_ms, BEAT_MS);
     ck_assert_int_le(script.waited_ms, 2 * (int64_t)BEAT_MS);
 }
-END_TEST
 
-START_TEST(a_restart_does_not_bring_a_leaving_member_back)
+TEST(a_restart_does_not_bring_a_leaving_member_back)
 {
     start_with(2);
     command((struct hs_cmd){.type = HS_CMD_LEAVE});
@@ -120,23 +113,5 @@ START_TEST(a_restart_does_not_bring_a_leaving_member_back)
     ck_assert(peers[SELF].life.has_left);
     ck_assert_uint_eq(peers[SELF].life.grace_ms, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_restarts");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, a_member_is_ok_for_its_grace_and_then_fails_or_leaves, 0, 2);
-    tcase_add_test(t, a_return_ends_the_grace_without_a_failure);
-    tcase_add_test(t, each_member_has_its_own_grace);
-    tcase_add_test(t, a_node_that_hears_late_grants_only_the_rest_of_the_grace);
-    tcase_add_loop_test(t, a_stalled_node_counts_the_time_for_which_the_announcement_was_unread, 0,
-                        3);
-    tcase_add_loop_test(t, the_final_record_has_the_grace_rounded_up, 0, 4);
-    tcase_add_test(t, a_silent_suspect_does_not_use_up_the_grace);
-    tcase_add_test(t, a_restart_does_not_bring_a_leaving_member_back);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

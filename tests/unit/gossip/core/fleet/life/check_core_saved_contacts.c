@@ -15,7 +15,7 @@ static void start_with_distant_neighbours(void)
     run_past_beat(FLUSH_MS);
 }
 
-START_TEST(the_linked_members_are_saved_first_even_after_their_links_have_closed)
+TEST(the_linked_members_are_saved_first_even_after_their_links_have_closed, .loops = 2)
 {
     start_with_distant_neighbours();
     if (_i == 1) {
@@ -29,9 +29,8 @@ START_TEST(the_linked_members_are_saved_first_even_after_their_links_have_closed
     ck_assert_uint_eq(peer_with(&t->nodes[1].id), LAST - 1);
     ck_assert_uint_eq(peer_with(&t->nodes[2].id), LAST);
 }
-END_TEST
 
-START_TEST(a_new_neighbour_is_saved_only_during_a_split)
+TEST(a_new_neighbour_is_saved_only_during_a_split, .loops = 2)
 {
     start_with_distant_neighbours();
     if (_i == 1) {
@@ -48,9 +47,8 @@ START_TEST(a_new_neighbour_is_saved_only_during_a_split)
     run_past_beat(FLUSH_MS);
     ck_assert_uint_eq(script.saves_n - saves_n, (uint32_t)_i);
 }
-END_TEST
 
-START_TEST(the_contacts_are_forced_to_disk_when_the_list_is_complete)
+TEST(the_contacts_are_forced_to_disk_when_the_list_is_complete)
 {
     s.conf.has_seeds = true;
     peers[1].flags = 0;
@@ -63,18 +61,5 @@ START_TEST(the_contacts_are_forced_to_disk_when_the_list_is_complete)
     ck_assert_uint_eq(COUNTER(saves_sync), synced_n + 1);
     ck_assert_uint_eq(s.core->saves.members_n, 2); /* the save was not deferred */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_saved_contacts");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_loop_test(t, the_linked_members_are_saved_first_even_after_their_links_have_closed, 0,
-                        2);
-    tcase_add_loop_test(t, a_new_neighbour_is_saved_only_during_a_split, 0, 2);
-    tcase_add_test(t, the_contacts_are_forced_to_disk_when_the_list_is_complete);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = prepare_fleet, .teardown = stop);

@@ -18,7 +18,7 @@ static const struct {
     {true, true, true, true},     /* this member was cut off, so it missed the publisher too */
 };
 
-START_TEST(only_a_counted_loss_of_the_member_itself_closes)
+TEST(only_a_counted_loss_of_the_member_itself_closes, .loops = ROWS(rows))
 {
     struct gap_facts f = {.was_absent = rows[_i].was_absent,
                           .is_witnessed = rows[_i].is_witnessed,
@@ -27,15 +27,4 @@ START_TEST(only_a_counted_loss_of_the_member_itself_closes)
     ck_assert(!gap_is_own(f));
     f.is_counted = true;
     ck_assert_int_eq(gap_is_own(f), rows[_i].closes);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("core own gap");
-    TCase *t = tcase_create("rule");
-    tcase_add_loop_test(t, only_a_counted_loss_of_the_member_itself_closes, 0,
-                        sizeof(rows) / sizeof(rows[0]));
-    suite_add_tcase(s, t);
-    return hs_test_main(s);
 }

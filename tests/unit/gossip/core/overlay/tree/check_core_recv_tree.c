@@ -13,7 +13,7 @@ static void setup_child(void)
     ck_assert_uint_eq(run_arrives(0, 0, 2, 1), 2);
 }
 
-START_TEST(a_message_is_delivered_once_and_never_after_a_gap)
+TEST(a_message_is_delivered_once_and_never_after_a_gap)
 {
     ck_assert_uint_eq(run_arrives(1, 0, 2, 1), 0);
     ck_assert_uint_eq(counted(COUNT_tree_duplicates), 2);
@@ -21,9 +21,8 @@ START_TEST(a_message_is_delivered_once_and_never_after_a_gap)
     ck_assert_uint_eq(run_arrives(0, 1, 4, 1), 3);
     ck_assert_uint_eq(s.core->received[HS_MSG_PUBLISH], 5);
 }
-END_TEST
 
-START_TEST(only_children_get_payloads_and_the_others_one_prompt_offer)
+TEST(only_children_get_payloads_and_the_others_one_prompt_offer)
 {
     ck_assert_uint_eq(announced_to(1).next, 2);
     ck_assert_uint_eq(announced_to(2).next, 2);
@@ -37,9 +36,8 @@ START_TEST(only_children_get_payloads_and_the_others_one_prompt_offer)
     run_arrives(0, 5, 1, 1);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 0);
 }
-END_TEST
 
-START_TEST(announcements_reach_every_peer_but_the_sender_and_then_the_timer_stops)
+TEST(announcements_reach_every_peer_but_the_sender_and_then_the_timer_stops)
 {
     uint32_t told = 0;
 
@@ -52,9 +50,8 @@ START_TEST(announcements_reach_every_peer_but_the_sender_and_then_the_timer_stop
     ck_assert_uint_eq(told, peer_bit(1) | peer_bit(2));
     ck_assert_int_eq(core_tree_tick_at(s.core), NEVER);
 }
-END_TEST
 
-START_TEST(a_node_whose_parent_closes_asks_all_peers_at_once)
+TEST(a_node_whose_parent_closes_asks_all_peers_at_once)
 {
     close_peer(0);
     ck_assert_uint_eq(announced_to(1).flags, HS_TREE_ORPHAN | HS_TREE_SINCE_JOIN);
@@ -64,9 +61,8 @@ START_TEST(a_node_whose_parent_closes_asks_all_peers_at_once)
     ck_assert_uint_eq(announced_to(2).flags, RESENDS);
     ck_assert_uint_eq(announced_to(2).next, 2);
 }
-END_TEST
 
-START_TEST(a_peer_without_a_parent_hears_of_messages_at_once)
+TEST(a_peer_without_a_parent_hears_of_messages_at_once)
 {
     announces(1, (struct hs_announcement){.flags = HS_TREE_ORPHAN, .next = 1}, 0);
     ck_assert_uint_eq(announced_to(1).next, 2);
@@ -75,9 +71,8 @@ START_TEST(a_peer_without_a_parent_hears_of_messages_at_once)
     ck_assert_uint_eq(announced_to(1).next, 3);
     ck_assert_uint_eq(announced_to(2).key, 0);
 }
-END_TEST
 
-START_TEST(a_silent_parent_is_replaced_after_the_repair_period)
+TEST(a_silent_parent_is_replaced_after_the_repair_period)
 {
     holds(1, 0, 9);
     pass_calm_ms(REPAIR_MS - 10);
@@ -88,9 +83,8 @@ START_TEST(a_silent_parent_is_replaced_after_the_repair_period)
     pass_calm_ms(3000);
     ck_assert_uint_le(counted(COUNT_tree_repairs), 4);
 }
-END_TEST
 
-START_TEST(messages_that_no_peer_holds_are_skipped_and_counted)
+TEST(messages_that_no_peer_holds_are_skipped_and_counted)
 {
     ck_assert_uint_eq(run_arrives(0, 20, 1, 1), 0);
     holds(1, 10, 21);
@@ -103,9 +97,8 @@ START_TEST(messages_that_no_peer_holds_are_skipped_and_counted)
     ck_assert_uint_eq(s.acts.v[0].note.what, HS_NOTE_MISSED);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 10);
 }
-END_TEST
 
-START_TEST(a_new_incarnation_ends_the_old_stream_and_counts_its_rest)
+TEST(a_new_incarnation_ends_the_old_stream_and_counts_its_rest)
 {
     holds(1, 0, 9);
     announces(2, (struct hs_announcement){.incarnation = INCARNATION + 1}, 0);
@@ -114,17 +107,15 @@ START_TEST(a_new_incarnation_ends_the_old_stream_and_counts_its_rest)
     holds(0, 0, 9);
     ck_assert_uint_eq(announced_without(0, HS_TREE_ENDED).incarnation, INCARNATION + 1);
 }
-END_TEST
 
-START_TEST(a_stream_older_than_this_node_starts_at_its_present_position)
+TEST(a_stream_older_than_this_node_starts_at_its_present_position)
 {
     announces(0, (struct hs_announcement){.key = 9, .next = 50, .held_n = 50, .age_ms = 1}, 0);
     ck_assert_uint_eq(tree_stream_find(tree(), 9)->next, 50);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
 }
-END_TEST
 
-START_TEST(a_link_takes_runs_only_as_far_as_they_are_acknowledged)
+TEST(a_link_takes_runs_only_as_far_as_they_are_acknowledged)
 {
     uint32_t relayed_n = 0;
 
@@ -142,10 +133,9 @@ START_TEST(a_link_takes_runs_only_as_far_as_they_are_acknowledged)
     grafts(1, 3); /* the runs were dropped on their way */
     ck_assert_uint_eq(relayed_to(1), 3);
 }
-END_TEST
 
 /* With peers that keep up, and with one that does not. */
-START_TEST(the_buffer_grows_only_for_a_peer_that_is_behind)
+TEST(the_buffer_grows_only_for_a_peer_that_is_behind, .loops = 2)
 {
     for (uint64_t i = 2; i < 40; i++) {
         run_arrives(0, i, 1, LARGE);
@@ -155,9 +145,8 @@ START_TEST(the_buffer_grows_only_for_a_peer_that_is_behind)
     ck_assert_uint_eq(tree()->blocks_n, _i == 0 ? 5 : 8);
     ck_assert_uint_eq(stream()->oldest, 40 - 2 * tree()->blocks_n);
 }
-END_TEST
 
-START_TEST(a_run_expires_after_a_minute)
+TEST(a_run_expires_after_a_minute)
 {
     solo_tick(&s, RETENTION_MS);
     holds(1, 0, 0);
@@ -167,9 +156,8 @@ START_TEST(a_run_expires_after_a_minute)
     ck_assert_uint_eq(relayed_to(1), 0);
     ck_assert_uint_eq(tree()->blocks_n, 0);
 }
-END_TEST
 
-START_TEST(a_full_table_forgets_the_idlest_stream)
+TEST(a_full_table_forgets_the_idlest_stream)
 {
     pass_calm_ms(10);
     for (uint64_t key = 100; key < 100 + tree()->streams_max; key++)
@@ -177,9 +165,8 @@ START_TEST(a_full_table_forgets_the_idlest_stream)
     ck_assert_uint_eq(counted(COUNT_tree_streams_evicted), 1);
     ck_assert_ptr_null(tree_stream_find(tree(), KEY));
 }
-END_TEST
 
-START_TEST(a_neighbour_beyond_the_limit_gets_the_next_free_place)
+TEST(a_neighbour_beyond_the_limit_gets_the_next_free_place)
 {
     for (uint32_t k = PEERS; k <= PEERS_MAX; k++)
         connect_peer(k);
@@ -188,9 +175,8 @@ START_TEST(a_neighbour_beyond_the_limit_gets_the_next_free_place)
     close_peer(1);
     ck_assert_uint_eq(announced_to(PEERS_MAX).next, 2);
 }
-END_TEST
 
-START_TEST(a_peer_that_starts_afresh_is_no_child_and_hears_everything_again)
+TEST(a_peer_that_starts_afresh_is_no_child_and_hears_everything_again)
 {
     grafts(1, 2);
     hs_wire_finish_tree(s.frame, 0, USUAL_FLAGS | HS_TREE_RESET, HS_TREE_HDR_LEN);
@@ -198,15 +184,13 @@ START_TEST(a_peer_that_starts_afresh_is_no_child_and_hears_everything_again)
     ck_assert_uint_eq(announced_to(1).next, 2);
     ck_assert_uint_eq(stream()->children, 0);
 }
-END_TEST
 
-START_TEST(a_reset_node_forgets_all_streams)
+TEST(a_reset_node_forgets_all_streams)
 {
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_RESET}), HS_CMD_OK);
     ck_assert_ptr_null(tree_stream_find(tree(), KEY));
     ck_assert_uint_eq(tree()->blocks_n, 0);
 }
-END_TEST
 
 /* Lets time pass, and returns the number of messages that notes report as missed. */
 static int64_t reported_within(int64_t ms, const struct hs_node_id *publisher)
@@ -223,7 +207,7 @@ static int64_t reported_within(int64_t ms, const struct hs_node_id *publisher)
     return n;
 }
 
-START_TEST(the_end_of_a_removed_members_stream_is_reported_once_with_its_id)
+TEST(the_end_of_a_removed_members_stream_is_reported_once_with_its_id)
 {
     struct hs_node_id id = s.core->hot[NODES - 1].id;
     struct hs_announcement a = {.key = tree_key_of(s.core, NODES - 1)};
@@ -236,9 +220,8 @@ START_TEST(the_end_of_a_removed_members_stream_is_reported_once_with_its_id)
     announces(1, a, 0);
     ck_assert_int_eq(reported_within(500, &id), 7);
 }
-END_TEST
 
-START_TEST(the_stream_of_a_former_member_gives_way_after_an_hour_and_is_not_replayed)
+TEST(the_stream_of_a_former_member_gives_way_after_an_hour_and_is_not_replayed)
 {
     solo_tick(&s, REMEMBER_MS);
     announces(0, (struct hs_announcement){.key = 9}, 0);
@@ -247,9 +230,8 @@ START_TEST(the_stream_of_a_former_member_gives_way_after_an_hour_and_is_not_repl
     ck_assert_uint_eq(stream()->next, 2);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
 }
-END_TEST
 
-START_TEST(a_new_member_is_offered_the_messages_since_it_joined)
+TEST(a_new_member_is_offered_the_messages_since_it_joined)
 {
     pass_calm_ms(100);
     run_arrives(0, 2, 3, 1);
@@ -262,9 +244,8 @@ START_TEST(a_new_member_is_offered_the_messages_since_it_joined)
     announces(0, a, 0);
     ck_assert_uint_eq(tree_stream_find(tree(), 9)->next, 2);
 }
-END_TEST
 
-START_TEST(a_backlog_withholds_acknowledgements_until_it_ends)
+TEST(a_backlog_withholds_acknowledgements_until_it_ends)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = true});
     run_arrives(0, 2, 1, LARGE);
@@ -273,18 +254,16 @@ START_TEST(a_backlog_withholds_acknowledgements_until_it_ends)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG});
     ck_assert_uint_eq(tree()->peers[0].received, 0);
 }
-END_TEST
 
-START_TEST(a_lent_block_is_not_reused)
+TEST(a_lent_block_is_not_reused)
 {
     s.acts.lent_blocks = 1;
     for (uint64_t i = 2; i < 40; i++)
         run_arrives(0, i, 1, LARGE);
     ck_assert_uint_eq(tree()->places, 0x1fe);
 }
-END_TEST
 
-START_TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
+TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
 {
     holds(0, 0, 9);
     holds(1, 0, 9);
@@ -298,9 +277,8 @@ START_TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
     pass_calm_ms(1200);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);
 }
-END_TEST
 
-START_TEST(other_traffic_does_not_delay_a_repair_until_the_message_expires)
+TEST(other_traffic_does_not_delay_a_repair_until_the_message_expires)
 {
     holds(0, 0, 9);
     holds(1, 0, 9);
@@ -311,9 +289,8 @@ START_TEST(other_traffic_does_not_delay_a_repair_until_the_message_expires)
     }
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);
 }
-END_TEST
 
-START_TEST(a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss)
+TEST(a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss)
 {
     struct hs_announcement a = {
         .flags = HS_TREE_ENDED | HS_TREE_IDLE, .key = 9, .age_ms = 9000, .idle_ms = 5000};
@@ -327,49 +304,13 @@ START_TEST(a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss)
     ck_assert_int_eq(ended->active_at, s.now.mono.ms - 5000);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
 }
-END_TEST
 
-START_TEST(stable_runs_need_no_announcement_to_free_their_block)
+TEST(stable_runs_need_no_announcement_to_free_their_block)
 {
     for (stable = 2; stable < 40; stable++)
         run_arrives(0, stable, 1, LARGE);
     stable = 0;
     ck_assert_uint_eq(tree()->blocks_n, 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_recv_tree");
-    TCase *t = tcase_create("relay");
-
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup_child, teardown);
-    tcase_add_test(t, a_message_is_delivered_once_and_never_after_a_gap);
-    tcase_add_test(t, only_children_get_payloads_and_the_others_one_prompt_offer);
-    tcase_add_test(t, announcements_reach_every_peer_but_the_sender_and_then_the_timer_stops);
-    tcase_add_test(t, a_node_whose_parent_closes_asks_all_peers_at_once);
-    tcase_add_test(t, a_peer_without_a_parent_hears_of_messages_at_once);
-    tcase_add_test(t, a_silent_parent_is_replaced_after_the_repair_period);
-    tcase_add_test(t, messages_that_no_peer_holds_are_skipped_and_counted);
-    tcase_add_test(t, a_new_incarnation_ends_the_old_stream_and_counts_its_rest);
-    tcase_add_test(t, a_stream_older_than_this_node_starts_at_its_present_position);
-    tcase_add_test(t, a_link_takes_runs_only_as_far_as_they_are_acknowledged);
-    tcase_add_loop_test(t, the_buffer_grows_only_for_a_peer_that_is_behind, 0, 2);
-    tcase_add_test(t, a_run_expires_after_a_minute);
-    tcase_add_test(t, a_full_table_forgets_the_idlest_stream);
-    tcase_add_test(t, a_neighbour_beyond_the_limit_gets_the_next_free_place);
-    tcase_add_test(t, a_peer_that_starts_afresh_is_no_child_and_hears_everything_again);
-    tcase_add_test(t, a_reset_node_forgets_all_streams);
-    tcase_add_test(t, the_end_of_a_removed_members_stream_is_reported_once_with_its_id);
-    tcase_add_test(t, the_stream_of_a_former_member_gives_way_after_an_hour_and_is_not_replayed);
-    tcase_add_test(t, a_new_member_is_offered_the_messages_since_it_joined);
-    tcase_add_test(t, a_backlog_withholds_acknowledgements_until_it_ends);
-    tcase_add_test(t, a_lent_block_is_not_reused);
-    tcase_add_test(t, a_slow_link_costs_one_repair_while_bytes_arrive);
-    tcase_add_test(t, other_traffic_does_not_delay_a_repair_until_the_message_expires);
-    tcase_add_test(t, a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss);
-    tcase_add_test(t, stable_runs_need_no_announcement_to_free_their_block);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup_child, .teardown = teardown, .timeout_s = 120);

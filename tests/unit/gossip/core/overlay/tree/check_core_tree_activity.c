@@ -23,15 +23,14 @@ static const struct {
     bool is_major;
 } shares[] = {{1, MAJOR_RUNS - 1, false}, {1, MAJOR_RUNS, true}, {8, 100, true}, {16, 100, false}};
 
-START_TEST(only_a_lasting_large_share_of_the_runs_makes_a_stream_major)
+TEST(only_a_lasting_large_share_of_the_runs_makes_a_stream_major, .loops = 4)
 {
     setup();
     runs_arrive(shares[_i].streams_n, shares[_i].rounds);
     ck_assert_int_eq(tree_is_major(tree(), tree_stream_find(tree(), 1)), shares[_i].is_major);
 }
-END_TEST
 
-START_TEST(a_long_run_makes_its_stream_major_for_sixteen_runs)
+TEST(a_long_run_makes_its_stream_major_for_sixteen_runs)
 {
     setup();
     holds(PARENT, 0, 1);
@@ -41,9 +40,8 @@ START_TEST(a_long_run_makes_its_stream_major_for_sixteen_runs)
     runs_arrive(1, 1);
     ck_assert(!tree_is_major(tree(), stream()));
 }
-END_TEST
 
-START_TEST(a_major_stream_becomes_minor_among_many_others)
+TEST(a_major_stream_becomes_minor_among_many_others)
 {
     setup();
     runs_arrive(1, 100);
@@ -52,9 +50,8 @@ START_TEST(a_major_stream_becomes_minor_among_many_others)
     runs_arrive(50, 25);
     ck_assert(!tree_is_major(tree(), tree_stream_find(tree(), 1)));
 }
-END_TEST
 
-START_TEST(active_minor_streams_are_counted_but_not_reviewed)
+TEST(active_minor_streams_are_counted_but_not_reviewed)
 {
     setup();
     runs_arrive(50, 2);
@@ -65,9 +62,8 @@ START_TEST(active_minor_streams_are_counted_but_not_reviewed)
     runs_arrive(3, 1);
     ck_assert_int_eq(tree_active_n(tree()), 3);
 }
-END_TEST
 
-START_TEST(a_suspicion_announces_only_a_major_stream_again)
+TEST(a_suspicion_announces_only_a_major_stream_again, .loops = 2)
 {
     start_attached();
     for (uint32_t k = 0; k < (_i == 0 ? 1 : MAJOR_RUNS); k++)
@@ -77,7 +73,6 @@ START_TEST(a_suspicion_announces_only_a_major_stream_again)
     solo_tick(&s, 0);
     ck_assert_uint_eq(told_to(OTHER).key, _i == 0 ? 0 : KEY);
 }
-END_TEST
 
 /* Digest parts are valid only in the frame of the digest of the idle streams. */
 static void sends_digest(uint32_t k, const struct stream_digest *digest)
@@ -130,7 +125,7 @@ static struct stream_digest meet_new_peer(int64_t after_ms)
 }
 
 /* The streams are active, or idle. */
-START_TEST(a_new_peer_gets_only_the_streams_of_the_parts_that_differ)
+TEST(a_new_peer_gets_only_the_streams_of_the_parts_that_differ, .loops = 2)
 {
     struct stream_digest digest = meet_new_peer(_i * IDLE_MS);
 
@@ -139,10 +134,9 @@ START_TEST(a_new_peer_gets_only_the_streams_of_the_parts_that_differ)
     ck_assert_uint_eq(items_to(OTHER, false), 3);
     ck_assert_uint_eq(items_to(OTHER, true), HS_TREE_DIGEST_PARTS + 1);
 }
-END_TEST
 
 /* The streams are active, or idle. */
-START_TEST(an_equal_digest_of_an_older_version_spares_only_the_idle_streams)
+TEST(an_equal_digest_of_an_older_version_spares_only_the_idle_streams, .loops = 2)
 {
     struct stream_digest digest = meet_new_peer(_i * IDLE_MS);
 
@@ -150,10 +144,9 @@ START_TEST(an_equal_digest_of_an_older_version_spares_only_the_idle_streams)
     sends_digest(OTHER, &digest);
     ck_assert_uint_eq(items_to(OTHER, false), _i == 0 ? 3 * HS_TREE_DIGEST_PARTS : 0);
 }
-END_TEST
 
 /* The node has few streams, or many. */
-START_TEST(among_many_streams_a_new_parent_is_announced_with_the_first_offer)
+TEST(among_many_streams_a_new_parent_is_announced_with_the_first_offer, .loops = 2)
 {
     start_attached();
     runs_arrive(_i == 0 ? 1 : 20, 1);
@@ -164,10 +157,9 @@ START_TEST(among_many_streams_a_new_parent_is_announced_with_the_first_offer)
     ck_assert(is_run_delivered(from_peer(PARENT), (struct hs_run){.key = KEY + 1}, zeros, 1));
     ck_assert(announced_to(OTHER).next == 1 && (announced_to(OTHER).flags & HS_TREE_ORPHAN) == 0);
 }
-END_TEST
 
 /* A child that is behind in a stream advances in another stream, or is silent. */
-START_TEST(progress_in_other_streams_holds_a_publisher_for_a_limited_time)
+TEST(progress_in_other_streams_holds_a_publisher_for_a_limited_time, .loops = 2)
 {
     bool advances = _i == 0;
     int64_t ms = 0, limit_ms = STUCK_MS + (advances ? PATIENCE_MS : 0);
@@ -185,10 +177,9 @@ START_TEST(progress_in_other_streams_holds_a_publisher_for_a_limited_time)
     }
     ck_assert(ms >= limit_ms - STUCK_MS && ms <= limit_ms + REPAIR_MS);
 }
-END_TEST
 
 /* The smallest windows of 40 members exceed a quarter of 2 MiB, and those of 32 members do not. */
-START_TEST(a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of_the_buffer)
+TEST(a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of_the_buffer, .loops = 2)
 {
     bool is_large = _i == 1;
 
@@ -207,27 +198,5 @@ START_TEST(a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of
     follows(STANDBY, own_stream(tree()), 1);
     ck_assert(hs_core_may_publish(s.core, 1));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_activity");
-    TCase *tc = tcase_create("activity");
-
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, only_a_lasting_large_share_of_the_runs_makes_a_stream_major, 0, 4);
-    tcase_add_test(tc, a_long_run_makes_its_stream_major_for_sixteen_runs);
-    tcase_add_test(tc, a_major_stream_becomes_minor_among_many_others);
-    tcase_add_test(tc, active_minor_streams_are_counted_but_not_reviewed);
-    tcase_add_loop_test(tc, a_suspicion_announces_only_a_major_stream_again, 0, 2);
-    tcase_add_loop_test(tc, a_new_peer_gets_only_the_streams_of_the_parts_that_differ, 0, 2);
-    tcase_add_loop_test(tc, an_equal_digest_of_an_older_version_spares_only_the_idle_streams, 0, 2);
-    tcase_add_loop_test(tc, among_many_streams_a_new_parent_is_announced_with_the_first_offer, 0,
-                        2);
-    tcase_add_loop_test(tc, progress_in_other_streams_holds_a_publisher_for_a_limited_time, 0, 2);
-    tcase_add_loop_test(
-        tc, a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of_the_buffer, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown, .timeout_s = 120);

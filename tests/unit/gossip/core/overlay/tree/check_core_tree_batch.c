@@ -42,7 +42,7 @@ static void start(void)
     s.core->conf.linger_ms = LINGER_MS;
 }
 
-START_TEST(a_busy_stream_sends_one_run_per_wait)
+TEST(a_busy_stream_sends_one_run_per_wait)
 {
     stream_for(500, 1);
     ck_assert_uint_le(tree()->runs_end, 500 / LINGER_MS + BUSY_AFTER_MS);
@@ -56,9 +56,8 @@ START_TEST(a_busy_stream_sends_one_run_per_wait)
     solo_tick(&s, 1);
     ck_assert_uint_eq(own_stream(tree())->next, 500);
 }
-END_TEST
 
-START_TEST(lone_messages_and_short_bursts_never_wait)
+TEST(lone_messages_and_short_bursts_never_wait)
 {
     stream_for(50, LINGER_MS + 2);
     for (int i = 0; i < 10; i++) {
@@ -70,9 +69,8 @@ START_TEST(lone_messages_and_short_bursts_never_wait)
     stream_for(100, 1);
     ck_assert_uint_eq(counted(COUNT_tree_lingered), 0);
 }
-END_TEST
 
-START_TEST(several_runs_per_period_make_a_relay_busy_until_they_end)
+TEST(several_runs_per_period_make_a_relay_busy_until_they_end)
 {
     holds(0, 0, 1);
     relay_for(200, 1);
@@ -85,9 +83,8 @@ START_TEST(several_runs_per_period_make_a_relay_busy_until_they_end)
     solo_tick(&s, 17 * LINGER_MS);
     ck_assert(!is_busy());
 }
-END_TEST
 
-START_TEST(the_lone_message_of_a_busy_relay_does_not_wait)
+TEST(the_lone_message_of_a_busy_relay_does_not_wait)
 {
     holds(0, 0, 1);
     relay_for(50, 3);
@@ -95,18 +92,16 @@ START_TEST(the_lone_message_of_a_busy_relay_does_not_wait)
     publish_one(10, 0);
     ck_assert_uint_eq(own_stream(tree())->next, 1);
 }
-END_TEST
 
-START_TEST(a_long_linger_pauses_no_reads_for_rare_runs)
+TEST(a_long_linger_pauses_no_reads_for_rare_runs)
 {
     s.core->conf.linger_ms = 100;
     holds(0, 0, 1);
     relay_for(200, 1);
     ck_assert(!is_busy());
 }
-END_TEST
 
-START_TEST(a_batch_leaves_when_the_links_are_read)
+TEST(a_batch_leaves_when_the_links_are_read, .loops = LINGER_MS)
 {
     holds(0, 0, 1);
     for (int i = 0; i < 50 + _i; i++) {
@@ -119,9 +114,8 @@ START_TEST(a_batch_leaves_when_the_links_are_read)
         tree()->batch_due_at,
         hs_period_end_ms(s.core->now.mono.ms, hs_core_busy_until(s.core).ms, LINGER_MS));
 }
-END_TEST
 
-START_TEST(a_stop_or_a_new_setting_ends_the_busy_time)
+TEST(a_stop_or_a_new_setting_ends_the_busy_time, .loops = 2)
 {
     holds(0, 0, 1);
     relay_for(50, 3);
@@ -135,9 +129,8 @@ START_TEST(a_stop_or_a_new_setting_ends_the_busy_time)
     publish_one(10, 0);
     ck_assert_uint_eq(own_stream(tree())->next, 51);
 }
-END_TEST
 
-START_TEST(an_ask_a_full_batch_and_a_stop_end_the_wait)
+TEST(an_ask_a_full_batch_and_a_stop_end_the_wait, .loops = 3)
 {
     static const uint32_t MORE_N[] = {1, 1, 0};
 
@@ -150,9 +143,8 @@ START_TEST(an_ask_a_full_batch_and_a_stop_end_the_wait)
         publish_one(_i == 0 ? 10 : HS_LINGER_BYTES, _i == 0 ? 1000 : 0);
     ck_assert_uint_eq(own_stream(tree())->next, 50 + MORE_N[_i]);
 }
-END_TEST
 
-START_TEST(a_batch_has_a_bounded_number_of_messages)
+TEST(a_batch_has_a_bounded_number_of_messages)
 {
     stream_for(50, 1);
     stream_for(HS_LINGER_MESSAGES - 1 - (int)tree()->batch_n, 0);
@@ -160,24 +152,5 @@ START_TEST(a_batch_has_a_bounded_number_of_messages)
     stream_for(1, 0);
     ck_assert_uint_eq(tree()->batch_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_batch");
-    TCase *t = tcase_create("linger");
-
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, start, teardown);
-    tcase_add_test(t, a_busy_stream_sends_one_run_per_wait);
-    tcase_add_test(t, lone_messages_and_short_bursts_never_wait);
-    tcase_add_test(t, several_runs_per_period_make_a_relay_busy_until_they_end);
-    tcase_add_test(t, the_lone_message_of_a_busy_relay_does_not_wait);
-    tcase_add_test(t, a_long_linger_pauses_no_reads_for_rare_runs);
-    tcase_add_loop_test(t, a_batch_leaves_when_the_links_are_read, 0, LINGER_MS);
-    tcase_add_loop_test(t, a_stop_or_a_new_setting_ends_the_busy_time, 0, 2);
-    tcase_add_loop_test(t, an_ask_a_full_batch_and_a_stop_end_the_wait, 0, 3);
-    tcase_add_test(t, a_batch_has_a_bounded_number_of_messages);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = start, .teardown = teardown, .timeout_s = 120);

@@ -29,16 +29,15 @@ static uint64_t notice_to(uint32_t k)
     return item_to(k, true).next;
 }
 
-START_TEST(a_node_crosses_only_after_the_stream_has_stopped_entering_its_zone)
+TEST(a_node_crosses_only_after_the_stream_has_stopped_entering_its_zone)
 {
     start_behind_a_far_peer();
     ck_assert_int_eq(ms_until_parent(OTHER), CROSS_MS + HOPS * TURN_MS);
     ck_assert_uint_ne(notice_to(STANDBY), 0);
     ck_assert_uint_eq(notice_to(OTHER), 0);
 }
-END_TEST
 
-START_TEST(runs_and_notices_postpone_a_crossing)
+TEST(runs_and_notices_postpone_a_crossing)
 {
     start_behind_a_far_peer();
     for (uint64_t n = 1; n <= 8; n++) {
@@ -51,17 +50,15 @@ START_TEST(runs_and_notices_postpone_a_crossing)
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 0);
     ck_assert_int_eq(ms_until_parent(OTHER), 2 * CROSS_MS + HOPS * TURN_MS); /* after a notice */
 }
-END_TEST
 
-START_TEST(a_repair_prefers_this_zone_to_a_peer_that_is_further_ahead)
+TEST(a_repair_prefers_this_zone_to_a_peer_that_is_further_ahead)
 {
     start_behind_a_far_peer();
     briefs(STANDBY, 2);
     ck_assert_int_lt(ms_until_parent(STANDBY), REPAIR_MS);
 }
-END_TEST
 
-START_TEST(a_notice_is_passed_on_once_and_stays_in_its_zone)
+TEST(a_notice_is_passed_on_once_and_stays_in_its_zone)
 {
     start_behind_a_far_peer();
     notifies(PARENT, 7);
@@ -71,9 +68,8 @@ START_TEST(a_notice_is_passed_on_once_and_stays_in_its_zone)
     notifies(OTHER, 8);
     ck_assert_uint_eq(notice_to(PARENT), 0);
 }
-END_TEST
 
-START_TEST(an_entry_reports_a_slow_frame_until_its_patience_ends)
+TEST(an_entry_reports_a_slow_frame_until_its_patience_ends)
 {
     start_behind_a_far_peer();
     move_away(PARENT);
@@ -87,7 +83,6 @@ START_TEST(an_entry_reports_a_slow_frame_until_its_patience_ends)
     }
     ck_assert(ms >= PATIENCE_MS && ms <= PATIENCE_MS + 2 * CROSS_MS);
 }
-END_TEST
 
 static bool awaits_a_peer(void)
 {
@@ -98,7 +93,7 @@ static bool awaits_a_peer(void)
 }
 
 /* The far peer is a child, or has no parent yet. */
-START_TEST(a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_limited_time)
+TEST(a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_limited_time, .loops = 2)
 {
     int64_t ms = 0;
 
@@ -116,9 +111,8 @@ START_TEST(a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_lim
     ck_assert_int_ge(ms, PATIENCE_MS);
     ck_assert_int_le(ms, PATIENCE_MS + CROSS_MS);
 }
-END_TEST
 
-START_TEST(only_a_gate_takes_a_first_offer_from_another_zone_at_once)
+TEST(only_a_gate_takes_a_first_offer_from_another_zone_at_once, .loops = 2)
 {
     bool is_gate = _i == 0;
 
@@ -130,9 +124,8 @@ START_TEST(only_a_gate_takes_a_first_offer_from_another_zone_at_once)
 
     ck_assert(is_gate ? ms == 0 : ms >= CROSS_MS && ms < 2 * CROSS_MS);
 }
-END_TEST
 
-START_TEST(a_further_entry_has_to_save_a_crossing)
+TEST(a_further_entry_has_to_save_a_crossing, .loops = 2)
 {
     uint32_t crossings = _i == 0 ? 1 : 2, deep = 9U << 21;
 
@@ -143,7 +136,6 @@ START_TEST(a_further_entry_has_to_save_a_crossing)
     tells(OTHER, 2, HS_PATH_PUBLISHER + 1, 0);
     ck_assert_uint_eq(stream()->parent, crossings == 2 ? OTHER : PARENT);
 }
-END_TEST
 
 static void add_streams(uint64_t n)
 {
@@ -152,7 +144,7 @@ static void add_streams(uint64_t n)
 }
 
 /* The node has few streams, or many. */
-START_TEST(one_of_many_streams_does_not_move_its_entry_to_the_publishers_neighbour)
+TEST(one_of_many_streams_does_not_move_its_entry_to_the_publishers_neighbour, .loops = 2)
 {
     start_attached();
     add_streams(_i == 0 ? 0 : MANY);
@@ -162,10 +154,9 @@ START_TEST(one_of_many_streams_does_not_move_its_entry_to_the_publishers_neighbo
     tells(OTHER, 2, HS_PATH_PUBLISHER, 0);
     ck_assert_uint_eq(stream()->parent, _i == 0 ? OTHER : PARENT);
 }
-END_TEST
 
 /* The run comes in time, or does not. */
-START_TEST(one_of_many_streams_has_a_notice_only_if_its_first_run_is_late)
+TEST(one_of_many_streams_has_a_notice_only_if_its_first_run_is_late, .loops = 2)
 {
     int64_t noticed_ms = -1;
 
@@ -184,9 +175,8 @@ START_TEST(one_of_many_streams_has_a_notice_only_if_its_first_run_is_late)
     }
     ck_assert_int_eq(noticed_ms, _i == 0 ? -1 : LATE_MS);
 }
-END_TEST
 
-START_TEST(a_slow_frame_visits_only_the_streams_that_enter_at_this_node)
+TEST(a_slow_frame_visits_only_the_streams_that_enter_at_this_node)
 {
     struct hs_event slow = {.type = HS_EV_RECEIVING};
 
@@ -201,10 +191,9 @@ START_TEST(a_slow_frame_visits_only_the_streams_that_enter_at_this_node)
     solo_step(&s, &slow);
     ck_assert(stream()->parent == PARENT && notice_to(PARENT) == 0 && tree()->entering_n == 0);
 }
-END_TEST
 
 /* The node's last other peer is a child, or has a parent elsewhere. */
-START_TEST(an_orphan_that_only_its_children_could_serve_announces_an_unknown_path)
+TEST(an_orphan_that_only_its_children_could_serve_announces_an_unknown_path, .loops = 2)
 {
     start_attached();
     s.core->mesh.gate_arc = 1;
@@ -214,19 +203,17 @@ START_TEST(an_orphan_that_only_its_children_could_serve_announces_an_unknown_pat
     ck_assert_uint_ne(told_to(STANDBY).flags & HS_TREE_ORPHAN, 0);
     ck_assert_uint_eq(told_to(STANDBY).path, _i == 0 ? HS_PATH_UNKNOWN : 5);
 }
-END_TEST
 
 /* The orphan's path is unknown, or is still the same. */
-START_TEST(a_child_leaves_an_orphan_without_a_path_and_takes_the_next_offer)
+TEST(a_child_leaves_an_orphan_without_a_path_and_takes_the_next_offer, .loops = 2)
 {
     start_attached();
     tells(PARENT, 1, _i == 0 ? HS_PATH_UNKNOWN : 4, HS_TREE_ORPHAN);
     tells(OTHER, 2, 6, 0);
     ck_assert_uint_eq(stream()->parent, _i == 0 ? OTHER : PARENT);
 }
-END_TEST
 
-START_TEST(a_new_member_that_has_taken_a_run_skips_no_message_unreported)
+TEST(a_new_member_that_has_taken_a_run_skips_no_message_unreported)
 {
     setup();
     holds(PARENT, 0, 1);
@@ -235,31 +222,5 @@ START_TEST(a_new_member_that_has_taken_a_run_skips_no_message_unreported)
               0);
     ck_assert_uint_eq(run_arrives(PARENT, 1, 2, 1), 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_crossing");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, NULL, teardown);
-    tcase_add_test(t, a_node_crosses_only_after_the_stream_has_stopped_entering_its_zone);
-    tcase_add_test(t, runs_and_notices_postpone_a_crossing);
-    tcase_add_test(t, a_repair_prefers_this_zone_to_a_peer_that_is_further_ahead);
-    tcase_add_test(t, a_notice_is_passed_on_once_and_stays_in_its_zone);
-    tcase_add_test(t, an_entry_reports_a_slow_frame_until_its_patience_ends);
-    tcase_add_loop_test(
-        t, a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_limited_time, 0, 2);
-    tcase_add_loop_test(t, only_a_gate_takes_a_first_offer_from_another_zone_at_once, 0, 2);
-    tcase_add_loop_test(t, a_further_entry_has_to_save_a_crossing, 0, 2);
-    tcase_add_loop_test(t, one_of_many_streams_does_not_move_its_entry_to_the_publishers_neighbour,
-                        0, 2);
-    tcase_add_loop_test(t, one_of_many_streams_has_a_notice_only_if_its_first_run_is_late, 0, 2);
-    tcase_add_loop_test(t, an_orphan_that_only_its_children_could_serve_announces_an_unknown_path,
-                        0, 2);
-    tcase_add_loop_test(t, a_child_leaves_an_orphan_without_a_path_and_takes_the_next_offer, 0, 2);
-    tcase_add_test(t, a_slow_frame_visits_only_the_streams_that_enter_at_this_node);
-    tcase_add_test(t, a_new_member_that_has_taken_a_run_skips_no_message_unreported);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

@@ -26,21 +26,10 @@ static struct hs_announcement fingerprint_after(bool caller_stores, uint8_t last
     return a;
 }
 
-START_TEST(a_fingerprint_does_not_depend_on_the_callers_copy)
+TEST(a_fingerprint_does_not_depend_on_the_callers_copy)
 {
     uint64_t stored = fingerprint_after(false, 1).key;
 
     ck_assert_uint_eq(fingerprint_after(true, 1).key, stored);
     ck_assert_uint_ne(fingerprint_after(true, 2).key, stored);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_fingerprint");
-    TCase *tc = tcase_create("fingerprint");
-
-    tcase_add_test(tc, a_fingerprint_does_not_depend_on_the_callers_copy);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
 }

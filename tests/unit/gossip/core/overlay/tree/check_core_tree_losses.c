@@ -49,7 +49,7 @@ static void lose_in_all_streams(void)
     ck_assert_int_eq(r.messages_n, 2 * STREAMS);
 }
 
-START_TEST(further_losses_share_one_report_per_second)
+TEST(further_losses_share_one_report_per_second)
 {
     lose_two(1);
     lose_two(2);
@@ -58,9 +58,8 @@ START_TEST(further_losses_share_one_report_per_second)
 
     ck_assert(r.n == 1 && r.messages_n == 4);
 }
-END_TEST
 
-START_TEST(a_shared_report_precedes_the_next_message_of_its_streams)
+TEST(a_shared_report_precedes_the_next_message_of_its_streams)
 {
     struct warnings r = {0};
 
@@ -71,26 +70,13 @@ START_TEST(a_shared_report_precedes_the_next_message_of_its_streams)
     ck_assert(is_run_delivered(from_peer(0), (struct hs_run){.key = 1, .first = 4}, zeros, 1));
     ck_assert(s.acts.v[0].type == HS_ACT_NOTE && s.acts.v[0].note.number == 2);
 }
-END_TEST
 
-START_TEST(a_later_loss_has_its_own_report_again)
+TEST(a_later_loss_has_its_own_report_again)
 {
     pass_calm_ms(RETENTION_MS);
     lose_two(1);
     lose_two(2);
     ck_assert_int_eq(reports_within(200).n, 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_losses");
-    TCase *tc = tcase_create("losses");
-
-    tcase_add_checked_fixture(tc, lose_in_all_streams, teardown);
-    tcase_add_test(tc, further_losses_share_one_report_per_second);
-    tcase_add_test(tc, a_shared_report_precedes_the_next_message_of_its_streams);
-    tcase_add_test(tc, a_later_loss_has_its_own_report_again);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = lose_in_all_streams, .teardown = teardown);

@@ -28,7 +28,7 @@ static const struct {
     {1, 1, HS_TREE_PARENT, false},
 };
 
-START_TEST(a_peer_becomes_the_parent_if_it_has_the_same_messages_on_a_shorter_path)
+TEST(a_peer_becomes_the_parent_if_it_has_the_same_messages_on_a_shorter_path, .loops = ROWS(offers))
 {
     start_attached();
     tells(OTHER, offers[_i].next, offers[_i].path, offers[_i].flags);
@@ -36,9 +36,8 @@ START_TEST(a_peer_becomes_the_parent_if_it_has_the_same_messages_on_a_shorter_pa
     ck_assert_uint_eq(stream()->path, offers[_i].is_taken ? 4 : 5);
     ck_assert_uint_eq(counted(COUNT_tree_shortcuts), offers[_i].is_taken);
 }
-END_TEST
 
-START_TEST(a_change_of_parent_loses_nothing_and_repeats_nothing)
+TEST(a_change_of_parent_loses_nothing_and_repeats_nothing)
 {
     start_attached();
     tells(OTHER, 1, 1, 0);
@@ -49,9 +48,8 @@ START_TEST(a_change_of_parent_loses_nothing_and_repeats_nothing)
     ck_assert_uint_eq(run_arrives(OTHER, 1, 2, 1), 1);
     ck_assert(stream()->next == 3 && stream()->path == 2);
 }
-END_TEST
 
-START_TEST(a_child_gets_a_longer_path_before_the_message_that_took_it)
+TEST(a_child_gets_a_longer_path_before_the_message_that_took_it)
 {
     start_attached();
     tells(OTHER, 1, 6, HS_TREE_PARENT);
@@ -61,9 +59,8 @@ START_TEST(a_child_gets_a_longer_path_before_the_message_that_took_it)
     ck_assert(told_to(OTHER).path == 10 && relayed_to(OTHER) == 1);
     ck_assert_int_eq(s.acts.v[s.acts.n - 1].type, HS_ACT_RELAY);
 }
-END_TEST
 
-START_TEST(a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message)
+TEST(a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message)
 {
     start_attached();
     briefs(STANDBY, 2);
@@ -71,9 +68,8 @@ START_TEST(a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_m
     run_arrives(STANDBY, 1, 1, 1);
     ck_assert_uint_eq(told_to(OTHER).next, 2); /* that peer may depend on the same relay */
 }
-END_TEST
 
-START_TEST(the_wait_grows_with_the_lateness_of_the_parent)
+TEST(the_wait_grows_with_the_lateness_of_the_parent)
 {
     enum { LATE_MS = 15 };
 
@@ -88,9 +84,8 @@ START_TEST(the_wait_grows_with_the_lateness_of_the_parent)
     ck_assert_int_le(ms, STANDBY_MS + SILENT_MS + 2 * LATE_MS);
     ck_assert_int_ge(ms, STANDBY_MS + SILENT_MS + 2 * (LATE_MS - 1));
 }
-END_TEST
 
-START_TEST(a_node_returns_to_a_late_parent_only_after_a_pause)
+TEST(a_node_returns_to_a_late_parent_only_after_a_pause)
 {
     start_attached();
     briefs(STANDBY, 2);
@@ -103,9 +98,8 @@ START_TEST(a_node_returns_to_a_late_parent_only_after_a_pause)
     briefs(PARENT, 2);
     ck_assert_uint_eq(stream()->parent, PARENT);
 }
-END_TEST
 
-START_TEST(a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer)
+TEST(a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer)
 {
     start_attached();
     tells(STANDBY, 1, 5, HS_TREE_STANDBY);
@@ -119,7 +113,6 @@ START_TEST(a_covered_peer_gets_each_position_soon_and_other_peers_without_a_time
     ck_assert_int_gt(ms_until_told(OTHER, LAZY_MS), 0);
     ck_assert(told_to(OTHER).flags == HS_TREE_BRIEF && told_to(OTHER).next == 3);
 }
-END_TEST
 
 static const struct {
     int64_t pause_ms, least_ms, most_ms;
@@ -130,7 +123,7 @@ static const struct {
     {STEADY_MS - 1, STANDBY_MS, STANDBY_MS, 4096},
 };
 
-START_TEST(only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement)
+TEST(only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement, .loops = 3)
 {
     start_attached();
     tells(STANDBY, 1, 5, HS_TREE_STANDBY);
@@ -143,18 +136,16 @@ START_TEST(only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement
     ck_assert_int_ge(ms, second_runs[_i].least_ms);
     ck_assert_int_le(ms, second_runs[_i].most_ms);
 }
-END_TEST
 
-START_TEST(a_peer_that_has_a_message_gets_no_announcement_of_it)
+TEST(a_peer_that_has_a_message_gets_no_announcement_of_it)
 {
     start_attached();
     run_arrives(PARENT, 1, 1, 1);
     briefs(OTHER, 2);
     ck_assert_int_eq(ms_until_told(OTHER, 4 * LAZY_MS), -1);
 }
-END_TEST
 
-START_TEST(after_6_kib_every_peer_gets_a_full_announcement)
+TEST(after_6_kib_every_peer_gets_a_full_announcement)
 {
     start_attached();
     briefs(OTHER, 2);
@@ -162,18 +153,16 @@ START_TEST(after_6_kib_every_peer_gets_a_full_announcement)
     ck_assert_int_gt(ms_until_told(OTHER, LAZY_MS), 0);
     ck_assert_uint_eq(told_to(OTHER).held_n, 2);
 }
-END_TEST
 
-START_TEST(an_idle_stream_is_in_no_tick)
+TEST(an_idle_stream_is_in_no_tick)
 {
     start_attached();
     pass_calm_ms(4 * LAZY_MS);
     ck_assert(tree()->listed_n == 0 && tree()->lazy_at == 0);
     ck_assert_int_eq(core_tree_tick_at(s.core), NEVER);
 }
-END_TEST
 
-START_TEST(a_brief_announcement_of_an_unknown_stream_is_repeated_in_full)
+TEST(a_brief_announcement_of_an_unknown_stream_is_repeated_in_full)
 {
     setup();
     briefs(PARENT, 7);
@@ -183,9 +172,8 @@ START_TEST(a_brief_announcement_of_an_unknown_stream_is_repeated_in_full)
     briefs(OTHER, 0);
     ck_assert(told_to(OTHER).incarnation == INCARNATION && told_to(OTHER).next == 1);
 }
-END_TEST
 
-START_TEST(a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_parent)
+TEST(a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_parent)
 {
     start_attached();
     tells(OTHER, 1, 2, 0);
@@ -195,9 +183,8 @@ START_TEST(a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_p
     tells(OTHER, 2, 2, 0);
     ck_assert(stream()->parent == OTHER && stream()->path == 3);
 }
-END_TEST
 
-START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
+TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, .loops = 3)
 {
     enum { EQUAL, DIFFERENT, SILENT };
 
@@ -210,30 +197,5 @@ START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
     ck_assert_uint_eq(told_to(PEERS).next, _i == DIFFERENT);
     ck_assert_int_eq(ms_until_told(PEERS, 2000), _i == SILENT ? 1000 : -1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_paths");
-    TCase *t = tcase_create("all");
-
-    tcase_add_checked_fixture(t, NULL, teardown);
-    tcase_add_loop_test(t, a_peer_becomes_the_parent_if_it_has_the_same_messages_on_a_shorter_path,
-                        0, ROWS(offers));
-    tcase_add_test(t, a_change_of_parent_loses_nothing_and_repeats_nothing);
-    tcase_add_test(t, a_child_gets_a_longer_path_before_the_message_that_took_it);
-    tcase_add_test(t, a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message);
-    tcase_add_test(t, the_wait_grows_with_the_lateness_of_the_parent);
-    tcase_add_test(t, a_node_returns_to_a_late_parent_only_after_a_pause);
-    tcase_add_test(t, a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer);
-    tcase_add_test(t, a_peer_that_has_a_message_gets_no_announcement_of_it);
-    tcase_add_loop_test(t, only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement, 0,
-                        3);
-    tcase_add_test(t, after_6_kib_every_peer_gets_a_full_announcement);
-    tcase_add_test(t, an_idle_stream_is_in_no_tick);
-    tcase_add_test(t, a_brief_announcement_of_an_unknown_stream_is_repeated_in_full);
-    tcase_add_test(t, a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_parent);
-    tcase_add_loop_test(t, a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, 0, 3);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.teardown = teardown);

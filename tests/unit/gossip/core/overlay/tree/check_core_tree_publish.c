@@ -43,16 +43,15 @@ static uint32_t publish_until_held(void)
     return n;
 }
 
-START_TEST(a_node_that_never_hears_of_a_message_sends_no_tree_frame)
+TEST(a_node_that_never_hears_of_a_message_sends_no_tree_frame)
 {
     pass_calm_ms(2000);
     close_peer(0);
     connect_peer(0);
     ck_assert_uint_eq(counted(COUNT_tree_frames_sent), 0);
 }
-END_TEST
 
-START_TEST(a_batch_becomes_runs_of_bounded_length)
+TEST(a_batch_becomes_runs_of_bounded_length)
 {
     publish(8, 10);
     reports(0, 0, 0);
@@ -68,14 +67,13 @@ START_TEST(a_batch_becomes_runs_of_bounded_length)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 2);
     ck_assert_uint_eq(relayed_to(0), 3);
 }
-END_TEST
 
 /* A batch has five messages of `len` bytes, and a quarter of the window is 256 KiB. */
 static const struct {
     uint32_t len, batches_n;
 } SPACINGS[] = {{52000, 1}, {43000, 1}, {40000, 2}, {25000, 2}, {22000, 3}};
 
-START_TEST(a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint)
+TEST(a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint, .loops = ROWS(SPACINGS))
 {
     uint8_t *small = s.acts.bytes;
 
@@ -90,10 +88,9 @@ START_TEST(a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint
     s.acts.bytes = small;
     ck_assert_uint_eq(own()->marks[0] - own()->marks[1], 5 * (uint64_t)SPACINGS[_i].batches_n);
 }
-END_TEST
 
 /* Before and after another node has asked for the first message. */
-START_TEST(an_earlier_process_with_a_later_clock_is_outbid)
+TEST(an_earlier_process_with_a_later_clock_is_outbid, .loops = 2)
 {
     publish(1, 10);
     uint64_t earlier = own()->incarnation + 3600 * (uint64_t)1000;
@@ -109,9 +106,8 @@ START_TEST(an_earlier_process_with_a_later_clock_is_outbid)
         hs_get64(hs_core_runs(s.core) + s.acts.v[0].relay.off + HS_OFF_RUN_INCARNATION),
         earlier + 1);
 }
-END_TEST
 
-START_TEST(the_publisher_waits_for_a_single_straggler_only_briefly)
+TEST(the_publisher_waits_for_a_single_straggler_only_briefly)
 {
     ck_assert_uint_eq(publish_until_held(), IN_WINDOW);
     gets_elsewhere(2, own());
@@ -123,9 +119,8 @@ START_TEST(the_publisher_waits_for_a_single_straggler_only_briefly)
     pass_calm_ms(300 + tree_slack_ms(s.core) + 50);
     ck_assert(hs_core_may_publish(s.core, 0));
 }
-END_TEST
 
-START_TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
+TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
 {
     publish(1, 10);
     reports(0, 0, 0);
@@ -135,9 +130,8 @@ START_TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
     pass_calm_ms(320 + tree_slack_ms(s.core)); /* it counts as a single straggler */
     ck_assert(hs_core_may_publish(s.core, 0));
 }
-END_TEST
 
-START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
+TEST(stalled_children_hold_the_publisher_for_two_seconds)
 {
     publish(1, 10);
     reports(0, 0, 0);
@@ -149,7 +143,6 @@ START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
     pass_calm_ms(10 + tree_slack_ms(s.core));
     ck_assert(hs_core_may_publish(s.core, 0));
 }
-END_TEST
 
 /* Returns how many messages fit, without the last message's overshoot of the window. */
 static uint32_t publish_what_fits(uint32_t len)
@@ -162,7 +155,7 @@ static uint32_t publish_what_fits(uint32_t len)
 }
 
 /* The share is one of bytes, so smaller new messages get a larger number. */
-START_TEST(a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_progress)
+TEST(a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_progress, .loops = 2)
 {
     enum { BACKLOG = 300, STEP = 10 };
     uint32_t per_old = _i == 0 ? 1 : 3, published_n = 0;
@@ -187,9 +180,8 @@ START_TEST(a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_pr
     reports(0, own()->next, own()->next);
     ck_assert_uint_eq(tree()->catch_up.allowed, 0);
 }
-END_TEST
 
-START_TEST(a_stop_waits_until_the_peers_have_the_last_message)
+TEST(a_stop_waits_until_the_peers_have_the_last_message)
 {
     ck_assert(hs_core_is_flushed(s.core));
     publish(2, 10);
@@ -202,10 +194,9 @@ START_TEST(a_stop_waits_until_the_peers_have_the_last_message)
     reports(2, 2, 2);
     ck_assert(hs_core_is_flushed(s.core));
 }
-END_TEST
 
 /* Another publisher has the only turn. It ends the turn, or has crashed. */
-START_TEST(a_large_message_waits_for_its_turn)
+TEST(a_large_message_waits_for_its_turn, .loops = 2)
 {
     struct hs_cmd waits = {.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = HS_PUBLISH_MAX};
 
@@ -224,9 +215,8 @@ START_TEST(a_large_message_waits_for_its_turn)
     pass_calm_ms(5200);
     ck_assert_uint_eq(source_of(tree(), true)->ticket, 0);
 }
-END_TEST
 
-START_TEST(a_clone_ends_the_stream_and_its_lost_messages_are_counted)
+TEST(a_clone_ends_the_stream_and_its_lost_messages_are_counted)
 {
     publish(2, 10);
     pass_calm_ms(100);
@@ -243,9 +233,8 @@ START_TEST(a_clone_ends_the_stream_and_its_lost_messages_are_counted)
     publish(1, 10);
     ck_assert_uint_gt(own()->incarnation, a.incarnation);
 }
-END_TEST
 
-START_TEST(a_position_is_stable_only_if_the_reports_cover_every_member)
+TEST(a_position_is_stable_only_if_the_reports_cover_every_member)
 {
     publish(1, 10);
     struct hs_announcement a = {.flags = HS_TREE_PARENT,
@@ -264,7 +253,6 @@ START_TEST(a_position_is_stable_only_if_the_reports_cover_every_member)
     }
     ck_assert_uint_eq(own()->stable, 1);
 }
-END_TEST
 
 /* Whether reports of all members but the last prove a new message. */
 static bool is_stable_without_the_last_member(void)
@@ -286,7 +274,7 @@ static bool is_stable_without_the_last_member(void)
     return own()->stable == next;
 }
 
-START_TEST(a_failed_member_holds_messages_only_while_it_can_return_without_a_loss)
+TEST(a_failed_member_holds_messages_only_while_it_can_return_without_a_loss)
 {
     core_node_flags(s.core, NODES - 1, HS_NODE_FAIL, HS_NODE_PFAIL);
     edit_past(s.core, NODES - 1)->fail_at = s.core->now.mono.ms - RETENTION_MS + 1;
@@ -294,40 +282,13 @@ START_TEST(a_failed_member_holds_messages_only_while_it_can_return_without_a_los
     solo_tick(&s, 1);
     ck_assert(is_stable_without_the_last_member());
 }
-END_TEST
 
-START_TEST(a_member_that_has_left_holds_no_message)
+TEST(a_member_that_has_left_holds_no_message)
 {
     core_node_flags(s.core, NODES - 1, HS_NODE_FAIL, HS_NODE_PFAIL);
     edit_past(s.core, NODES - 1)->fail_at = s.core->now.mono.ms;
     edit_past(s.core, NODES - 1)->has_left = true;
     ck_assert(is_stable_without_the_last_member());
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_publish");
-    TCase *t = tcase_create("publisher");
-
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_node_that_never_hears_of_a_message_sends_no_tree_frame);
-    tcase_add_test(t, a_batch_becomes_runs_of_bounded_length);
-    tcase_add_loop_test(t, a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint, 0,
-                        sizeof(SPACINGS) / sizeof(SPACINGS[0]));
-    tcase_add_loop_test(t, an_earlier_process_with_a_later_clock_is_outbid, 0, 2);
-    tcase_add_test(t, the_publisher_waits_for_a_single_straggler_only_briefly);
-    tcase_add_test(t, a_stalled_child_does_not_hold_the_publisher_for_its_subtree);
-    tcase_add_test(t, stalled_children_hold_the_publisher_for_two_seconds);
-    tcase_add_loop_test(
-        t, a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_progress, 0, 2);
-    tcase_add_test(t, a_stop_waits_until_the_peers_have_the_last_message);
-    tcase_add_loop_test(t, a_large_message_waits_for_its_turn, 0, 2);
-    tcase_add_test(t, a_clone_ends_the_stream_and_its_lost_messages_are_counted);
-    tcase_add_test(t, a_position_is_stable_only_if_the_reports_cover_every_member);
-    tcase_add_test(t, a_failed_member_holds_messages_only_while_it_can_return_without_a_loss);
-    tcase_add_test(t, a_member_that_has_left_holds_no_message);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown, .timeout_s = 120);

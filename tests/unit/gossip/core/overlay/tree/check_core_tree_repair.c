@@ -9,7 +9,7 @@ static void receiving(uint32_t k)
     solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .receiving = link_of(k)});
 }
 
-START_TEST(a_run_needs_an_announced_stream_and_a_peer)
+TEST(a_run_needs_an_announced_stream_and_a_peer)
 {
     ck_assert_uint_eq(run_arrives(0, 0, 1, 1), 0);
     holds(0, 0, 1);
@@ -17,9 +17,8 @@ START_TEST(a_run_needs_an_announced_stream_and_a_peer)
     ck_assert_uint_eq(run_arrives(PEERS, 0, 1, 1), 0);
     ck_assert_uint_eq(run_arrives(0, 0, 1, 1), 1);
 }
-END_TEST
 
-START_TEST(a_peer_cannot_extend_the_own_stream)
+TEST(a_peer_cannot_extend_the_own_stream)
 {
     publish(1);
     const struct stream *own = own_stream(tree());
@@ -28,9 +27,8 @@ START_TEST(a_peer_cannot_extend_the_own_stream)
         zeros, 1));
     ck_assert_uint_eq(own->next, 1);
 }
-END_TEST
 
-START_TEST(a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again)
+TEST(a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again)
 {
     connect_without_greeting(PEERS);
     holds(PEERS, 0, 1);
@@ -38,9 +36,8 @@ START_TEST(a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again)
     mesh_frame(link_of(PEERS), HS_MESH_NEIGHBOUR);
     ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS);
 }
-END_TEST
 
-START_TEST(a_run_that_cannot_be_delivered_is_requested_again)
+TEST(a_run_that_cannot_be_delivered_is_requested_again)
 {
     holds(0, 0, 1);
     ck_assert(
@@ -51,18 +48,16 @@ START_TEST(a_run_that_cannot_be_delivered_is_requested_again)
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);
     ck_assert_uint_eq(run_arrives(0, 0, 1, 1), 1);
 }
-END_TEST
 
-START_TEST(a_node_with_a_backlog_does_not_blame_its_parent)
+TEST(a_node_with_a_backlog_does_not_blame_its_parent)
 {
     holds(0, 0, 9);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = true});
     pass_calm_ms(1000);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 0);
 }
-END_TEST
 
-START_TEST(the_bytes_of_a_long_frame_are_confirmed_only_on_an_open_link_with_streams)
+TEST(the_bytes_of_a_long_frame_are_confirmed_only_on_an_open_link_with_streams)
 {
     connect_peer(PEERS);
     receiving(PEERS);
@@ -74,9 +69,8 @@ START_TEST(the_bytes_of_a_long_frame_are_confirmed_only_on_an_open_link_with_str
     receiving(PEERS);
     ck_assert_uint_eq(tree_flags_to(PEERS), 0);
 }
-END_TEST
 
-START_TEST(a_node_without_peers_reports_a_loss_only_when_the_messages_have_expired)
+TEST(a_node_without_peers_reports_a_loss_only_when_the_messages_have_expired)
 {
     holds(0, 0, 9);
     for (uint32_t k = 0; k < PEERS; k++)
@@ -88,9 +82,8 @@ START_TEST(a_node_without_peers_reports_a_loss_only_when_the_messages_have_expir
         solo_tick(&s, 500);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 9);
 }
-END_TEST
 
-START_TEST(messages_that_the_parent_has_dropped_are_skipped)
+TEST(messages_that_the_parent_has_dropped_are_skipped)
 {
     holds(0, 0, 9);
     holds(0, 4, 9);
@@ -98,7 +91,6 @@ START_TEST(messages_that_the_parent_has_dropped_are_skipped)
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 4);
     ck_assert_uint_eq(run_arrives(0, 4, 1, 1), 1);
 }
-END_TEST
 
 /* Peer 0 sends 20 MB of a stream, and peer 1 keeps up. */
 static void stream_flows(uint64_t key)
@@ -111,14 +103,13 @@ static void stream_flows(uint64_t key)
     }
 }
 
-START_TEST(the_buffer_does_not_grow_for_the_publisher_of_a_stream)
+TEST(the_buffer_does_not_grow_for_the_publisher_of_a_stream)
 {
     stream_flows(tree_key_of(s.core, PEERS)); /* the silent peer 2 */
     ck_assert_uint_eq(tree()->blocks_n, BLOCKS_HEALTHY);
 }
-END_TEST
 
-START_TEST(the_buffer_grows_after_a_peer_was_lost)
+TEST(the_buffer_grows_after_a_peer_was_lost)
 {
     holds(0, 0, 0);
     pass_calm_ms(2 * (int64_t)REPAIR_MS);
@@ -126,9 +117,8 @@ START_TEST(the_buffer_grows_after_a_peer_was_lost)
     stream_flows(KEY);
     ck_assert_uint_eq(tree()->blocks_n, BLOCKS);
 }
-END_TEST
 
-START_TEST(the_buffer_grows_on_a_publisher_without_peers)
+TEST(the_buffer_grows_on_a_publisher_without_peers)
 {
     for (uint32_t k = 0; k < PEERS; k++)
         close_peer(k);
@@ -136,9 +126,8 @@ START_TEST(the_buffer_grows_on_a_publisher_without_peers)
         publish(30000);
     ck_assert_uint_eq(tree()->blocks_n, BLOCKS);
 }
-END_TEST
 
-START_TEST(the_runs_of_an_ended_stream_hold_no_block)
+TEST(the_runs_of_an_ended_stream_hold_no_block)
 {
     holds(0, 0, 4);
     for (uint64_t i = 0; i < 4; i++)
@@ -149,9 +138,8 @@ START_TEST(the_runs_of_an_ended_stream_hold_no_block)
         from_peer(0), (struct hs_run){.key = KEY, .incarnation = INCARNATION + 1}, zeros, LARGE));
     ck_assert_uint_eq(tree()->blocks_n, 2);
 }
-END_TEST
 
-START_TEST(a_block_takes_runs_for_only_a_minute)
+TEST(a_block_takes_runs_for_only_a_minute)
 {
     holds(0, 0, 1);
     run_arrives(0, 0, 1, 1);
@@ -163,9 +151,8 @@ START_TEST(a_block_takes_runs_for_only_a_minute)
     ck_assert_uint_eq(tree()->blocks_n, 2);
     ck_assert_uint_eq(stream()->oldest, 1);
 }
-END_TEST
 
-START_TEST(a_member_that_joined_over_a_minute_ago_is_offered_the_whole_buffer)
+TEST(a_member_that_joined_over_a_minute_ago_is_offered_the_whole_buffer)
 {
     holds(0, 0, 1);
     run_arrives(0, 0, 1, 1);
@@ -175,28 +162,5 @@ START_TEST(a_member_that_joined_over_a_minute_ago_is_offered_the_whole_buffer)
     run_arrives(0, 1, 3, 1);
     ck_assert_uint_eq(announced_to(PEERS).held_n, 3);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_repair");
-    TCase *tc = tcase_create("tree_repair");
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, a_run_needs_an_announced_stream_and_a_peer);
-    tcase_add_test(tc, a_peer_cannot_extend_the_own_stream);
-    tcase_add_test(tc, a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again);
-    tcase_add_test(tc, a_run_that_cannot_be_delivered_is_requested_again);
-    tcase_add_test(tc, a_node_with_a_backlog_does_not_blame_its_parent);
-    tcase_add_test(tc, the_bytes_of_a_long_frame_are_confirmed_only_on_an_open_link_with_streams);
-    tcase_add_test(tc, a_node_without_peers_reports_a_loss_only_when_the_messages_have_expired);
-    tcase_add_test(tc, messages_that_the_parent_has_dropped_are_skipped);
-    tcase_add_test(tc, the_buffer_does_not_grow_for_the_publisher_of_a_stream);
-    tcase_add_test(tc, the_buffer_grows_after_a_peer_was_lost);
-    tcase_add_test(tc, the_buffer_grows_on_a_publisher_without_peers);
-    tcase_add_test(tc, the_runs_of_an_ended_stream_hold_no_block);
-    tcase_add_test(tc, a_block_takes_runs_for_only_a_minute);
-    tcase_add_test(tc, a_member_that_joined_over_a_minute_ago_is_offered_the_whole_buffer);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -18,7 +18,7 @@ static void start_fleet_member(uint32_t contacts_n)
     solo_start(&s, solo_topo(1 + contacts_n));
 }
 
-START_TEST(the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_hour)
+TEST(the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_hour)
 {
     start_with_peers(solo_topo(NODES), 1);
     ck_assert_uint_eq(hs_core_last_stream(s.core).messages_n, 0);
@@ -34,9 +34,8 @@ START_TEST(the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_ho
     solo_tick(&s, REMEMBER_MS);
     ck_assert_uint_eq(hs_core_last_stream(s.core).messages_n, 0);
 }
-END_TEST
 
-START_TEST(a_saved_stream_is_announced_and_outbid_even_if_the_clock_was_set_back)
+TEST(a_saved_stream_is_announced_and_outbid_even_if_the_clock_was_set_back)
 {
     uint64_t now_ms = (uint64_t)s.now.wall.ms, future = now_ms + 1000000;
 
@@ -48,13 +47,12 @@ START_TEST(a_saved_stream_is_announced_and_outbid_even_if_the_clock_was_set_back
     publish(1);
     ck_assert_uint_gt(own_stream(tree())->incarnation, future);
 }
-END_TEST
 
 static const struct {
     uint64_t incarnation, messages_n, idle_ms;
 } unusable[] = {{1, HS_TREE_NUMBER_MAX, 0}, {HS_TREE_NUMBER_MAX - 1, 7, 0}, {1, 7, REMEMBER_MS}};
 
-START_TEST(an_impossible_or_expired_saved_stream_is_ignored)
+TEST(an_impossible_or_expired_saved_stream_is_ignored, .loops = 3)
 {
     uint64_t last_ms = (uint64_t)s.now.wall.ms - unusable[_i].idle_ms;
 
@@ -62,9 +60,8 @@ START_TEST(an_impossible_or_expired_saved_stream_is_ignored)
                                          last_ms});
     ck_assert_uint_eq(tree()->streams_n, 0);
 }
-END_TEST
 
-START_TEST(an_incarnation_that_cannot_be_outbid_does_not_end_the_own_stream)
+TEST(an_incarnation_that_cannot_be_outbid_does_not_end_the_own_stream)
 {
     start_with_peers(solo_topo(NODES), 1);
     publish(1);
@@ -77,12 +74,11 @@ START_TEST(an_incarnation_that_cannot_be_outbid_does_not_end_the_own_stream)
     ck_assert_uint_eq(own_stream(tree())->incarnation, incarnation);
     ck_assert_uint_eq(own_stream(tree())->next, 2);
 }
-END_TEST
 
 static const struct hs_announcement contradictions[] = {{.next = 2},
                                                         {.next = 1, .flags = HS_TREE_ENDED}};
 
-START_TEST(a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_stream)
+TEST(a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_stream, .loops = 2)
 {
     struct hs_announcement a = contradictions[_i];
 
@@ -96,9 +92,8 @@ START_TEST(a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_s
     ck_assert_uint_gt(own_stream(tree())->incarnation, a.incarnation);
     ck_assert_uint_eq(own_stream(tree())->next, 1);
 }
-END_TEST
 
-START_TEST(the_ticket_stream_of_an_earlier_process_is_outbid)
+TEST(the_ticket_stream_of_an_earlier_process_is_outbid, .loops = 2)
 {
     bool is_shared = _i == 1;
 
@@ -115,9 +110,8 @@ START_TEST(the_ticket_stream_of_an_earlier_process_is_outbid)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
     ck_assert_uint_gt(source_of(tree(), true)->incarnation, a.incarnation);
 }
-END_TEST
 
-START_TEST(clones_that_publish_in_the_same_millisecond_have_different_incarnations)
+TEST(clones_that_publish_in_the_same_millisecond_have_different_incarnations)
 {
     start_fleet_member(0);
     publish(1);
@@ -129,14 +123,13 @@ START_TEST(clones_that_publish_in_the_same_millisecond_have_different_incarnatio
     publish(1);
     ck_assert_uint_ne(own_stream(tree())->incarnation, first);
 }
-END_TEST
 
 static const struct {
     int64_t by_age_ms, by_clock_ms; /* from the start of this process to that of the stream */
     bool is_echo;
 } twins[] = {{0, 0, true}, {1, 0, true}, {0, 1, true}, {1, 1, false}};
 
-START_TEST(a_stream_with_the_own_id_is_a_clones_only_if_its_age_and_its_clock_agree)
+TEST(a_stream_with_the_own_id_is_a_clones_only_if_its_age_and_its_clock_agree, .loops = 4)
 {
     start_fleet_member(0);
     struct stream twin = {.key = tree_key_of(s.core, SELF),
@@ -148,9 +141,8 @@ START_TEST(a_stream_with_the_own_id_is_a_clones_only_if_its_age_and_its_clock_ag
     twin.key++;
     ck_assert(!tree_may_be_echo(s.core, &twin));
 }
-END_TEST
 
-START_TEST(a_node_that_gives_up_its_id_ends_both_of_its_streams)
+TEST(a_node_that_gives_up_its_id_ends_both_of_its_streams)
 {
     start_with_peers(solo_topo(NODES), 1);
     publish(1);
@@ -161,34 +153,12 @@ START_TEST(a_node_that_gives_up_its_id_ends_both_of_its_streams)
     ck_assert(messages->has_ended && tickets->has_ended);
     ck_assert_uint_lt(hs_core_publish_window(s.core), WINDOW_MAX);
 }
-END_TEST
 
-START_TEST(a_lone_fleet_member_waits_for_a_reader_only_if_it_has_contacts)
+TEST(a_lone_fleet_member_waits_for_a_reader_only_if_it_has_contacts, .loops = 2)
 {
     start_fleet_member((uint32_t)_i);
     publish(1);
     ck_assert_int_eq(hs_core_is_flushed(s.core), _i == 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_restart");
-    TCase *tc = tcase_create("tree_restart");
-
-    tcase_add_checked_fixture(tc, configure, teardown);
-    tcase_add_test(tc, the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_hour);
-    tcase_add_test(tc, a_saved_stream_is_announced_and_outbid_even_if_the_clock_was_set_back);
-    tcase_add_loop_test(tc, an_impossible_or_expired_saved_stream_is_ignored, 0, 3);
-    tcase_add_test(tc, an_incarnation_that_cannot_be_outbid_does_not_end_the_own_stream);
-    tcase_add_loop_test(
-        tc, a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_stream, 0, 2);
-    tcase_add_loop_test(tc, the_ticket_stream_of_an_earlier_process_is_outbid, 0, 2);
-    tcase_add_test(tc, clones_that_publish_in_the_same_millisecond_have_different_incarnations);
-    tcase_add_loop_test(
-        tc, a_stream_with_the_own_id_is_a_clones_only_if_its_age_and_its_clock_agree, 0, 4);
-    tcase_add_test(tc, a_node_that_gives_up_its_id_ends_both_of_its_streams);
-    tcase_add_loop_test(tc, a_lone_fleet_member_waits_for_a_reader_only_if_it_has_contacts, 0, 2);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = configure, .teardown = teardown);

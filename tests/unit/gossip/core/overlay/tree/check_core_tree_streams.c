@@ -44,7 +44,8 @@ static int64_t anonymous_losses_within(int64_t ms)
 
 enum { ENDED, TICKETS, FORGOTTEN, DISPENSABLE_KINDS };
 
-START_TEST(a_dispensable_stream_is_evicted_first_once_it_has_been_idle_for_a_minute)
+TEST(a_dispensable_stream_is_evicted_first_once_it_has_been_idle_for_a_minute,
+     .loops = 2 * DISPENSABLE_KINDS)
 {
     static const uint8_t flags[DISPENSABLE_KINDS] = {
         [ENDED] = HS_TREE_ENDED, [TICKETS] = HS_TREE_TICKETS};
@@ -62,9 +63,8 @@ START_TEST(a_dispensable_stream_is_evicted_first_once_it_has_been_idle_for_a_min
     ck_assert_int_eq(knows(KEY), is_idle);
     ck_assert_int_eq(knows(dispensable), !is_idle);
 }
-END_TEST
 
-START_TEST(eviction_spares_the_own_stream_and_a_stream_with_a_recent_message)
+TEST(eviction_spares_the_own_stream_and_a_stream_with_a_recent_message)
 {
     start();
     publish(1);
@@ -77,9 +77,8 @@ START_TEST(eviction_spares_the_own_stream_and_a_stream_with_a_recent_message)
     ck_assert(knows(KEY) && !knows(OTHER));
     ck_assert_uint_eq(own_stream(tree())->next, 1);
 }
-END_TEST
 
-START_TEST(an_evicted_stream_reports_its_loss_and_is_not_fetched_again)
+TEST(an_evicted_stream_reports_its_loss_and_is_not_fetched_again)
 {
     start();
     holds(0, 0, 9);
@@ -91,9 +90,8 @@ START_TEST(an_evicted_stream_reports_its_loss_and_is_not_fetched_again)
               0);
     ck_assert_uint_eq(stream()->next, 9);
 }
-END_TEST
 
-START_TEST(after_an_hour_only_an_ended_stream_gives_up_its_place)
+TEST(after_an_hour_only_an_ended_stream_gives_up_its_place)
 {
     start();
     uint64_t tickets = ~tree_key_of(s.core, 1);
@@ -105,9 +103,8 @@ START_TEST(after_an_hour_only_an_ended_stream_gives_up_its_place)
     ck_assert(knows(tickets) && knows(OTHER) && !knows(KEY));
     ck_assert_uint_eq(own_stream(tree())->next, 1);
 }
-END_TEST
 
-START_TEST(a_stream_that_ended_before_the_join_is_dropped_if_old_or_if_room_is_short)
+TEST(a_stream_that_ended_before_the_join_is_dropped_if_old_or_if_room_is_short)
 {
     struct hs_announcement a = {.flags = HS_TREE_ENDED | HS_TREE_IDLE,
                                 .next = 3,
@@ -123,18 +120,16 @@ START_TEST(a_stream_that_ended_before_the_join_is_dropped_if_old_or_if_room_is_s
     announces(0, a, 0);
     ck_assert(!knows(KEY));
 }
-END_TEST
 
-START_TEST(a_stream_of_unknown_age_starts_at_its_present_position)
+TEST(a_stream_of_unknown_age_starts_at_its_present_position)
 {
     start();
     solo_tick(&s, (int64_t)UINT32_MAX + 1000); /* the age no longer reaches back to the join */
     announces(0, (struct hs_announcement){.next = 9, .held_n = 9, .age_ms = UINT32_MAX}, 0);
     ck_assert_uint_eq(stream()->next, 9);
 }
-END_TEST
 
-START_TEST(a_peer_that_knows_an_earlier_end_is_told_the_later_end)
+TEST(a_peer_that_knows_an_earlier_end_is_told_the_later_end)
 {
     uint64_t told = 0;
 
@@ -148,9 +143,8 @@ START_TEST(a_peer_that_knows_an_earlier_end_is_told_the_later_end)
     }
     ck_assert_uint_eq(told, 9);
 }
-END_TEST
 
-START_TEST(a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour)
+TEST(a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour)
 {
     start();
     holds(0, 0, 1);
@@ -160,7 +154,6 @@ START_TEST(a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour)
     ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS);
     ck_assert_uint_eq(announced_to(PEERS).key, 0);
 }
-END_TEST
 
 /* Peer 0 announces MANY streams with one message each, a hundred to a frame. */
 static void start_with_many_streams(struct hs_announcement a)
@@ -181,12 +174,11 @@ static void start_with_many_streams(struct hs_announcement a)
     }
 }
 
-START_TEST(losses_beyond_the_notes_of_one_step_are_reported_later)
+TEST(losses_beyond_the_notes_of_one_step_are_reported_later)
 {
     start_with_many_streams((struct hs_announcement){.flags = HS_TREE_ENDED});
     ck_assert_int_eq(anonymous_losses_within(1000), MANY);
 }
-END_TEST
 
 static uint32_t announcements_to(uint32_t k)
 {
@@ -205,7 +197,7 @@ static uint32_t announcements_to(uint32_t k)
     return n;
 }
 
-START_TEST(announcements_beyond_one_frame_follow_in_the_next_step)
+TEST(announcements_beyond_one_frame_follow_in_the_next_step)
 {
     start_with_many_streams((struct hs_announcement){.age_ms = 1});
     connect_peer(1);
@@ -217,26 +209,5 @@ START_TEST(announcements_beyond_one_frame_follow_in_the_next_step)
     solo_tick(&s, 0);
     ck_assert_uint_eq(first_n + announcements_to(1), MANY);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_streams");
-    TCase *tc = tcase_create("tree_streams");
-
-    tcase_add_checked_fixture(tc, configure, teardown);
-    tcase_add_loop_test(tc,
-                        a_dispensable_stream_is_evicted_first_once_it_has_been_idle_for_a_minute, 0,
-                        2 * DISPENSABLE_KINDS);
-    tcase_add_test(tc, eviction_spares_the_own_stream_and_a_stream_with_a_recent_message);
-    tcase_add_test(tc, an_evicted_stream_reports_its_loss_and_is_not_fetched_again);
-    tcase_add_test(tc, after_an_hour_only_an_ended_stream_gives_up_its_place);
-    tcase_add_test(tc, a_stream_that_ended_before_the_join_is_dropped_if_old_or_if_room_is_short);
-    tcase_add_test(tc, a_stream_of_unknown_age_starts_at_its_present_position);
-    tcase_add_test(tc, a_peer_that_knows_an_earlier_end_is_told_the_later_end);
-    tcase_add_test(tc, a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour);
-    tcase_add_test(tc, losses_beyond_the_notes_of_one_step_are_reported_later);
-    tcase_add_test(tc, announcements_beyond_one_frame_follow_in_the_next_step);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = configure, .teardown = teardown);

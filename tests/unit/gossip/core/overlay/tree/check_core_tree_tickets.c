@@ -23,7 +23,7 @@ static void rival_draws_ticket(uint32_t len, bool cannot_deliver)
         (struct hs_run){.key = key}, ticket, len));
 }
 
-START_TEST(the_ticket_of_a_forgotten_member_frees_its_turn)
+TEST(the_ticket_of_a_forgotten_member_frees_its_turn)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(8, false);
@@ -35,9 +35,8 @@ START_TEST(the_ticket_of_a_forgotten_member_frees_its_turn)
     pass_calm_ms(200);
     ck_assert(has_large_window());
 }
-END_TEST
 
-START_TEST(a_ticket_of_the_wrong_length_holds_no_turn)
+TEST(a_ticket_of_the_wrong_length_holds_no_turn)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(9, false);
@@ -45,9 +44,8 @@ START_TEST(a_ticket_of_the_wrong_length_holds_no_turn)
     ticket_spreads(PEERS);
     ck_assert(has_large_window());
 }
-END_TEST
 
-START_TEST(a_ticket_is_read_while_messages_cannot_be_delivered)
+TEST(a_ticket_is_read_while_messages_cannot_be_delivered)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(8, true);
@@ -56,36 +54,32 @@ START_TEST(a_ticket_is_read_while_messages_cannot_be_delivered)
     ck_assert(!has_large_window());
     ck_assert_uint_eq(counted(COUNT_tree_runs_refused), 0);
 }
-END_TEST
 
-START_TEST(a_small_message_draws_no_ticket_while_all_turns_are_taken)
+TEST(a_small_message_draws_no_ticket_while_all_turns_are_taken)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(8, false);
     publish_waits(MESSAGE);
     ck_assert_uint_eq(counted(COUNT_tree_tickets), 0);
 }
-END_TEST
 
-START_TEST(a_cluster_whose_ordinary_window_is_large_draws_no_ticket)
+TEST(a_cluster_whose_ordinary_window_is_large_draws_no_ticket)
 {
     start_with_peers(solo_topo(2), 1);
     publish_waits(MESSAGE);
     ck_assert(has_large_window());
     ck_assert_uint_eq(counted(COUNT_tree_tickets), 0);
 }
-END_TEST
 
-START_TEST(a_lost_ticket_is_not_a_lost_message)
+TEST(a_lost_ticket_is_not_a_lost_message)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     announces(0, (struct hs_announcement){.flags = HS_TREE_TICKETS | HS_TREE_ENDED, .next = 4}, 0);
     ck_assert_uint_eq(tree_stream_find_exact(tree(), KEY, INCARNATION)->next, 4);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
 }
-END_TEST
 
-START_TEST(a_stop_returns_the_ticket)
+TEST(a_stop_returns_the_ticket)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     publish_waits(HS_PUBLISH_MAX);
@@ -95,9 +89,8 @@ START_TEST(a_stop_returns_the_ticket)
     pass_calm_ms(200);
     ck_assert(hs_core_is_flushed(s.core));
 }
-END_TEST
 
-START_TEST(a_stopping_publisher_asks_again_only_while_a_peer_lacks_a_message)
+TEST(a_stopping_publisher_asks_again_only_while_a_peer_lacks_a_message, .loops = 2)
 {
     bool has_all = _i == 1;
 
@@ -109,9 +102,8 @@ START_TEST(a_stopping_publisher_asks_again_only_while_a_peer_lacks_a_message)
     pass_calm_ms(200);
     ck_assert_int_eq(counted(COUNT_tree_frames_sent) == sent_n, has_all);
 }
-END_TEST
 
-START_TEST(a_publisher_without_links_keeps_its_message_for_the_overlay_members)
+TEST(a_publisher_without_links_keeps_its_message_for_the_overlay_members)
 {
     start_with_peers(solo_topo(NODES), 0);
     publish(1);
@@ -120,9 +112,8 @@ START_TEST(a_publisher_without_links_keeps_its_message_for_the_overlay_members)
     follows(0, own_stream(tree()), 0);
     ck_assert_uint_eq(relayed_to(0), 1);
 }
-END_TEST
 
-START_TEST(a_silent_peer_counts_as_one_stall_unless_it_is_receiving_a_long_frame)
+TEST(a_silent_peer_counts_as_one_stall_unless_it_is_receiving_a_long_frame)
 {
     start_with_peers(solo_topo(NODES), PEERS);
     for (int i = 0; i < 100 && hs_core_may_publish(s.core, 0); i++)
@@ -135,9 +126,8 @@ START_TEST(a_silent_peer_counts_as_one_stall_unless_it_is_receiving_a_long_frame
     }
     ck_assert_uint_eq(hs_core_publish_stalls(s.core), PEERS - 1);
 }
-END_TEST
 
-START_TEST(a_node_without_a_repair_buffer_never_delays_a_publisher_or_a_stop)
+TEST(a_node_without_a_repair_buffer_never_delays_a_publisher_or_a_stop)
 {
     s.opts.mesh_nodes = s.opts.repair_mib = 0;
     start_with_peers(solo_topo(2), 1);
@@ -153,26 +143,5 @@ START_TEST(a_node_without_a_repair_buffer_never_delays_a_publisher_or_a_stop)
     ck_assert_uint_eq(hs_core_publish_stalls(s.core), 0);
     ck_assert_uint_eq(hs_core_last_stream(s.core).messages_n, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_tree_tickets");
-    TCase *tc = tcase_create("tree_tickets");
-
-    tcase_add_checked_fixture(tc, configure, teardown);
-    tcase_add_test(tc, the_ticket_of_a_forgotten_member_frees_its_turn);
-    tcase_add_test(tc, a_ticket_of_the_wrong_length_holds_no_turn);
-    tcase_add_test(tc, a_ticket_is_read_while_messages_cannot_be_delivered);
-    tcase_add_test(tc, a_small_message_draws_no_ticket_while_all_turns_are_taken);
-    tcase_add_test(tc, a_cluster_whose_ordinary_window_is_large_draws_no_ticket);
-    tcase_add_test(tc, a_lost_ticket_is_not_a_lost_message);
-    tcase_add_test(tc, a_stop_returns_the_ticket);
-    tcase_add_loop_test(tc, a_stopping_publisher_asks_again_only_while_a_peer_lacks_a_message, 0,
-                        2);
-    tcase_add_test(tc, a_publisher_without_links_keeps_its_message_for_the_overlay_members);
-    tcase_add_test(tc, a_silent_peer_counts_as_one_stall_unless_it_is_receiving_a_long_frame);
-    tcase_add_test(tc, a_node_without_a_repair_buffer_never_delays_a_publisher_or_a_stop);
-    suite_add_tcase(suite, tc);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = configure, .teardown = teardown);
