@@ -60,8 +60,8 @@ static void on_crash(int signal, siginfo_t *info, void *context)
         raise(signal);
 }
 
-/* Never runs, because its signals are blocked. It shows in /proc which signals this process takes:
- * logrotate's rule looks there, and so does the systemd unit of 1.10.0. */
+/* Never runs, because SIGUSR1 is blocked. The rule for logrotate looks in /proc for this handler,
+ * because SIGUSR1 would end a process without it. */
 static void on_blocked(int signal)
 {
     (void)signal;
@@ -77,7 +77,6 @@ void daemon_signals_defer(void)
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     struct sigaction blocked = {.sa_handler = on_blocked};
     sigaction(SIGUSR1, &blocked, NULL);
-    sigaction(SIGUSR2, &blocked, NULL);
 }
 
 void daemon_signals_init(void)

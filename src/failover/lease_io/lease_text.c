@@ -2,13 +2,12 @@
  *
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS FENCED_MS SERVER_STATE
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS WORD
- *           [NAMES_PORT SOURCE_PORT IS_CUT_OFF [IS_UNREPLACED]]
+ *           [1 SOURCE_PORT IS_CUT_OFF [IS_UNREPLACED]]
  *
  *     TERMS         LEASE_MS REOPEN_MS GUARDS_N WITNESSES_N ID...
- *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW REFUSES_GUARDS [HAS_RESTARTED]]
+ *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW 1 [HAS_RESTARTED]]
  *
- * NAMES_PORT and REFUSES_GUARDS are always 1. Without the former, an agent of 1.10.0 exempts the
- * guard's whole host from the fence. Without the latter, a guard of 1.10.0 makes no handover.
+ * The two words `1` only keep the later words in their positions.
  *
  * A reader ignores further words, so a later release can append fields. One function describes
  * each message for both directions, so the reader and the writer cannot disagree.
@@ -137,7 +136,7 @@ static void request(struct coder *c, struct hs_lease_request *q)
     q->state.fence = choice(c, q->state.fence, fences, HS_LEASE_FENCES);
     q->state.has_unix_socket = number(c, q->state.has_unix_socket, 1);
     q->state.flaw = (enum hs_lease_flaw)later_number(c, q->state.flaw, HS_LEASE_FLAWS - 1);
-    later_number(c, 1, 1); /* REFUSES_GUARDS */
+    later_number(c, 1, 1); /* unused */
     q->has_restarted = later_number(c, q->has_restarted, 1);
 }
 
@@ -154,7 +153,7 @@ static void reply(struct coder *c, struct hs_lease_reply *r)
     r->is_leaving = number(c, r->is_leaving, 1);
     terms(c, &r->terms);
     r->word = choice(c, r->word, words, HS_LEASE_WORDS);
-    later_number(c, 1, 1); /* NAMES_PORT */
+    later_number(c, 1, 1); /* unused */
     r->source_port = (uint16_t)later_number(c, r->source_port, UINT16_MAX);
     r->is_cut_off = later_number(c, r->is_cut_off, 1);
     r->is_unreplaced = later_number(c, r->is_unreplaced, 1);

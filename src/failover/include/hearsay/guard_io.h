@@ -135,7 +135,7 @@ enum hs_guard_io_link {
     HS_GUARD_IO_LINK_HANGS_UP,   /* the node closes plain connections without a reply */
     HS_GUARD_IO_LINK_TLS_FAILED, /* the node closes TLS connections without a reply */
     HS_GUARD_IO_LINK_OTHER_KEY,  /* the peer guard has a different requirepass */
-    HS_GUARD_IO_LINK_UNSIGNED,   /* the peer guard's release is too old to sign messages */
+    HS_GUARD_IO_LINK_UNSIGNED,   /* the peer guard has refused HELLO for another reason */
     /* With the following, no connection is attempted. */
     HS_GUARD_IO_LINK_FOREIGN,    /* the monitor found another node at its address */
     HS_GUARD_IO_LINK_NO_ADDRESS, /* another node answered at its address on the bus */

@@ -17,8 +17,8 @@ static void add_unable(struct assessment *a, const struct hs_health_member *m, b
         what = "has a different requirepass";
         remedy = "Set the same one on all guards";
     } else if (m->link == HS_GUARD_IO_LINK_UNSIGNED) {
-        what = "runs an older release that cannot sign its answers";
-        remedy = "Upgrade it";
+        what = "refuses the exchange that signs its answers";
+        remedy = "Check its log, and that its users may run HEARSAY GUARD";
     }
     health_add_cause(a, is_needed ? HS_HEALTH_GUARD_NEEDED : HS_HEALTH_GUARD_DOWN, m->node, remedy,
                      "guard %s %s", ADDRESS(m->node), what);
