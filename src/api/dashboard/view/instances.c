@@ -118,7 +118,7 @@ static struct hs_selection select_answer(const struct survey *s)
 
 static bool is_wanted(const struct survey *s, const struct hs_instance *in, enum hs_reason reason)
 {
-    return (s->words_n == 0 || (s->members[in->node].matches & view_bit(in->index)) != 0) &&
+    return (s->words_n == 0 || view_set_has(&s->members[in->node].matches, in->index)) &&
            (s->query->reason == NULL || strcmp(s->query->reason, hs_reason_name(reason)) == 0);
 }
 

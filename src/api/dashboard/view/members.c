@@ -35,17 +35,17 @@ static void put_row_instances(struct hs_buffer *out, const struct survey *s, uin
 {
     const struct view_member *m = &s->members[node];
     bool is_found_by_instance = m->words != s->all_words;
-    uint64_t wanted = is_found_by_instance ? m->matches : UINT64_MAX;
-    const uint64_t groups[] = {wanted & m->unused, wanted & ~m->unused};
     uint32_t n = count_instances(s->topo, node), shown_n = 0;
     uint32_t shown_max = is_found_by_instance ? ROW_FOUND_MAX : ROW_INSTANCES_MAX;
     struct hs_description d;
     hs_json_int(out, "instances", n);
-    hs_json_int(out, "unused", __builtin_popcountll(m->unused));
+    hs_json_int(out, "unused", view_set_count(&m->unused));
     hs_json_open(out, "shown", '[');
-    for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
+    for (int round = 0; round < 2; round++) {
         for (uint32_t i = 0; i < n && shown_n < shown_max; i++) {
-            if ((groups[g] & view_bit(i)) == 0 || !hs_catalog_describe(s->topo, node, i, &d))
+            if ((is_found_by_instance && !view_set_has(&m->matches, i)) ||
+                view_set_has(&m->unused, i) != (round == 0) ||
+                !hs_catalog_describe(s->topo, node, i, &d))
                 continue;
             open_instance(out, s, node, &d);
             if (is_found_by_instance)
@@ -64,7 +64,7 @@ static struct view_row row_of(const struct survey *s, uint32_t node)
     struct view_row row = {.name = n->nodename[0] != '\0' ? n->nodename : n->ip, .index = node};
     enum hs_view_column sort = s->query->sort;
     if (sort == HS_VIEW_BY_STATE)
-        row.rank = 2U * m->state + (m->state == HS_VIEW_OK && m->unused == 0);
+        row.rank = 2U * m->state + (m->state == HS_VIEW_OK && view_set_count(&m->unused) == 0);
     else if (sort == HS_VIEW_BY_ADDRESS)
         row.text = n->ip;
     else if (sort == HS_VIEW_BY_ZONE)
@@ -104,7 +104,8 @@ void members_put_page(struct hs_buffer *out, const struct survey *s)
     }
     for (uint32_t node = 0; node < s->topo->nodes_n; node++) {
         const struct view_member *m = &s->members[node];
-        if (m->state != HS_VIEW_STATES && (m->words == s->all_words || m->matches != 0))
+        if (m->state != HS_VIEW_STATES &&
+            (m->words == s->all_words || view_set_count(&m->matches) > 0))
             rows[n++] = row_of(s, node);
     }
     struct view_page page =

@@ -146,36 +146,37 @@ static bool is_endpoint(const struct needle *w, const char *name, const char *ad
 /* ---- one member ---- */
 
 /* The instances' fields follow each other, so one search covers all. */
-static uint64_t search_definitions(const struct hs_definitions *all, const char *address,
-                                   const struct needle *w)
+static struct view_set search_definitions(const struct hs_definitions *all, const char *address,
+                                          const struct needle *w)
 {
-    uint64_t found = 0;
+    struct view_set found = {0};
     const char *at = all->fields.p;
     for (uint32_t i = 0; all->n > 0 && (at = find(at, all->fields.end, w)) != NULL;) {
         while (i + 1 < all->n && at >= all->v[i + 1].fields.p)
             i++;
         struct hs_fields own = all->v[i].fields;
         bool is_hit = at >= own.p && at < own.end && is_shown(own, at);
-        found |= is_hit ? view_bit(i) : 0;
+        if (is_hit)
+            view_set_add(&found, i);
         at = is_hit ? own.end : at + 1;
     }
     for (uint32_t i = 0; w->port != 0 && i < all->n; i++) {
         const struct hs_definition *d = &all->v[i];
         if (is_endpoint(w, d->name, d->address[0] != '\0' ? d->address : address, d->port))
-            found |= view_bit(i);
+            view_set_add(&found, i);
     }
     return found;
 }
 
-static uint64_t search_plain(const char *list, const char *address, const struct needle *w)
+static struct view_set search_plain(const char *list, const char *address, const struct needle *w)
 {
-    uint64_t found = 0;
+    struct view_set found = {0};
     const char *line = list;
     struct hs_service s;
     for (uint32_t i = 0; hs_services_next(&list, &s); i++, line = list) {
         const char *result = memrchr(line, ' ', (size_t)(list - line));
         if (find(line, result, w) != NULL || is_endpoint(w, s.name, address, s.port))
-            found |= view_bit(i);
+            view_set_add(&found, i);
     }
     return found;
 }

@@ -19,7 +19,7 @@ struct state_words {
 };
 
 _Static_assert(HS_VIEW_WORDS_MAX <= 8, "a byte has a bit for each word");
-_Static_assert(HS_INSTANCES_MAX <= 64, "a uint64_t has a bit for each instance");
+_Static_assert(HS_INSTANCES_MAX % VIEW_SET_BITS == 0, "a set has a bit for each instance");
 
 const char *hs_view_state_name(enum hs_view_state state)
 {
@@ -98,11 +98,13 @@ static uint8_t words_of_member(const struct survey *s, uint32_t node)
 }
 
 /* The member's instances whose definitions contain each word that is not in `words`. */
-static uint64_t instances_with_rest(const struct survey *s, uint32_t node, uint8_t words)
+static struct view_set instances_with_rest(const struct survey *s, uint32_t node, uint8_t words)
 {
-    uint64_t instances = UINT64_MAX;
+    struct view_set instances;
+    memset(&instances, UINT8_MAX, sizeof(instances));
     for (uint32_t i = 0; i < s->words_n; i++)
-        instances &= (words & view_bit(i)) != 0 ? UINT64_MAX : s->words[i]->hits[node].instances;
+        for (size_t k = 0; (words & view_bit(i)) == 0 && k < VIEW_SET_WORDS; k++)
+            instances.v[k] &= s->words[i]->hits[node].instances.v[k];
     return instances;
 }
 
@@ -133,7 +135,8 @@ static void survey_members(struct survey *s, const struct state_words *words)
         if (s->words_n == 0)
             continue;
         m->words = words->by_member[state] | words_of_member(s, node);
-        m->matches = state == HS_VIEW_LEFT ? 0 : instances_with_rest(s, node, m->words);
+        if (state != HS_VIEW_LEFT)
+            m->matches = instances_with_rest(s, node, m->words);
     }
 }
 
@@ -149,16 +152,19 @@ static void survey_service(struct survey *s, struct view_service *v, const struc
         v->by_state[state]++;
         v->maintenance_n += state == HS_INSTANCE_DRAINED && !s->topo->nodes[in->node].is_drained;
         if (state != HS_INSTANCE_PASSING)
-            m->unused |= view_bit(in->index);
+            view_set_add(&m->unused, in->index);
         if (in->node == s->chosen)
             s->chosen_reasons[in->index] = (uint8_t)hs_selection_reason(&all, in);
         if (s->words_n == 0)
             continue;
         uint8_t words = w->by_instance[state] |
                         (in->result <= HS_CHECK_STATUS_MAX ? w->by_result[in->result] : 0);
-        if (words != 0)
-            m->matches |= instances_with_rest(s, in->node, m->words | words) & view_bit(in->index);
-        v->matches_n += (uint32_t)(m->matches >> in->index & 1);
+        if (words != 0) {
+            struct view_set rest = instances_with_rest(s, in->node, m->words | words);
+            if (view_set_has(&rest, in->index))
+                view_set_add(&m->matches, in->index);
+        }
+        v->matches_n += view_set_has(&m->matches, in->index);
     }
 }
 

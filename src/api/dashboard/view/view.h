@@ -8,6 +8,30 @@
 
 #define VIEW_BLANKS " \t\r\n"
 
+/* Some of a member's instances, one bit each. */
+enum { VIEW_SET_BITS = 64, VIEW_SET_WORDS = HS_INSTANCES_MAX / VIEW_SET_BITS };
+struct view_set {
+    uint64_t v[VIEW_SET_WORDS];
+};
+
+static inline void view_set_add(struct view_set *s, uint32_t index)
+{
+    s->v[index / VIEW_SET_BITS] |= UINT64_C(1) << index % VIEW_SET_BITS;
+}
+
+static inline bool view_set_has(const struct view_set *s, uint32_t index)
+{
+    return (s->v[index / VIEW_SET_BITS] >> index % VIEW_SET_BITS & 1) != 0;
+}
+
+static inline int view_set_count(const struct view_set *s)
+{
+    int n = 0;
+    for (size_t i = 0; i < VIEW_SET_WORDS; i++)
+        n += s->v[i] != 0 ? __builtin_popcountll(s->v[i]) : 0;
+    return n;
+}
+
 /* ---- search.c: the words of the filter in the instances' definitions ---- */
 
 /* A pass over a large fleet waits for memory, so it fetches this many elements ahead. */
@@ -15,10 +39,10 @@ enum { VIEW_AHEAD = 8 };
 
 enum { VIEW_CACHED_WORDS = 2 * HS_VIEW_WORDS_MAX };
 
-/* A member's instances that contain a word, one bit each. */
+/* A member's instances that contain a word. */
 struct view_hits {
     uint64_t key; /* a hash of what was searched; 0: nothing */
-    uint64_t instances;
+    struct view_set instances;
 };
 
 struct view_word {
@@ -47,10 +71,10 @@ bool search_update(struct view_word *w, const struct hs_topo *t, size_t *budget)
 /* ---- survey.c: one pass over the members, and one over the instances ---- */
 
 struct view_member {
-    uint64_t unused;  /* a bit for each instance that does not pass */
-    uint64_t matches; /* a bit for each instance that the filter accepts */
-    uint8_t words;    /* a bit for each word that the member itself contains */
-    uint8_t state;    /* enum hs_view_state; HS_VIEW_STATES during a handshake */
+    struct view_set unused;  /* the instances that do not pass */
+    struct view_set matches; /* the instances that the filter accepts */
+    uint8_t words;           /* a bit for each word that the member itself contains */
+    uint8_t state;           /* enum hs_view_state; HS_VIEW_STATES during a handshake */
 };
 
 struct view_service {

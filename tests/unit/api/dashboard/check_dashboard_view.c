@@ -174,7 +174,7 @@ TEST(every_part_of_a_tag_is_found_in_any_case)
                 word[i] = (char)toupper(tag[from + i]);
             struct view_word *w = search_word(fleet.source.cache, fleet.topo, word, n);
             ck_assert(search_update(w, fleet.topo, &budget));
-            ck_assert((w->hits[1].instances & view_bit(0)) != 0);
+            ck_assert(view_set_has(&w->hits[1].instances, 0));
         }
     }
 }
