@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The part "upgrade" of hosts.sh. It starts with the role and the package of HS_KEYLESS_TREE, a
-# release that runs a fleet without a key. No run of today's role may show a secret.
+# The part "upgrade" of hosts.sh. It starts with the role and the package of HS_PREVIOUS_TREE, a
+# release that runs a named cluster without a key. No run of today's role may show a secret.
 
 # The log has each command on a host, with its variables.
 apply_without_secrets() {
@@ -12,15 +12,14 @@ apply_without_secrets() {
 }
 
 upgrade() {
-    local n old=(-e "hearsay_deb=$(realpath "${HS_KEYLESS_TREE:?}"/build/hearsay_*.deb)")
-    # hearsay_fleet demands a key. The role takes any other fleet for a cluster without a plan.
-    local keyless=(-e '{"hearsay_extra": ["fleet prod"], "hearsay_one_at_a_time": true}')
+    local n old=(-e "hearsay_deb=$(realpath "${HS_PREVIOUS_TREE:?}"/build/hearsay_*.deb)")
+    local keyless=(-e '{"hearsay_extra": ["cluster-name prod"], "hearsay_one_at_a_time": true}')
     local fleet=(-e "@$DIR/fleet.yml")
     be_ssh
     echo '[hearsay]' >"$DIR/hosts"
     printf 'node-%s ansible_host=10.0.0.%s ansible_user=root\n' 1 1 2 2 >>"$DIR/hosts"
     start
-    PLAYBOOK=$HS_KEYLESS_TREE/deploy/ansible/hearsay.yml apply "${old[@]}" "${keyless[@]}"
+    PLAYBOOK=$HS_PREVIOUS_TREE/deploy/ansible/hearsay.yml apply "${old[@]}" "${keyless[@]}"
     KEY=$(enter 1 --all hearsayctl keygen)
     refused "'bus-allow private'" "${keyless[@]}"
     have_started "1 1"

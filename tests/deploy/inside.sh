@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# inside.sh PACKAGE KEYLESS_PACKAGE - run by systemd in a Debian that was booted for this: installs
+# inside.sh PACKAGE OLD_PACKAGE - run by systemd in a Debian that was booted for this: installs
 # the package and uses everything it brings, until it is purged. Each claim prints
-# "ok" or "FAILED"; the last line is a sum. KEYLESS_PACKAGE starts a fleet member without a key.
+# "ok" or "FAILED"; the last line is a sum. OLD_PACKAGE is the previous release.
 set -uo pipefail
-PACKAGE=$1 KEYLESS_PACKAGE=$2 PASSED=0 FAILED=0
+PACKAGE=$1 OLD_PACKAGE=$2 PASSED=0 FAILED=0
 CONF=/etc/hearsay/hearsay.conf
 UNIT=hearsayd.service
 
@@ -363,6 +363,6 @@ a_fleet_member_restarts
 a_member_that_cannot_start_holds_nobody_up
 an_upgrade_takes_what_it_finds
 it_goes
-a_keyless_member_survives_an_upgrade
+a_member_survives_an_upgrade
 echo "$PASSED passed, $FAILED failed"
 [ $FAILED = 0 ]

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The last part of inside.sh: an upgrade from KEYLESS_PACKAGE, whose member runs without a key.
+# The last part of inside.sh: an upgrade from OLD_PACKAGE.
 
 # Pastes the guide's commands into a shell that continues after a failure.
 follow_the_upgrade_guide() {
@@ -8,12 +8,14 @@ follow_the_upgrade_guide() {
     env -C /tmp/upgrade bash /tmp/steps
 }
 
-a_keyless_member_survives_an_upgrade() {
+a_member_survives_an_upgrade() {
     local UNIT=hearsayd@fleet pid old
     mkdir -p /tmp/upgrade/new
     cp "$PACKAGE" /tmp/upgrade/new
-    claim "the earlier release installs" dpkg --install "$KEYLESS_PACKAGE"
-    claim "and starts a member without a key" systemctl start $UNIT
+    claim "the earlier release installs" dpkg --install "$OLD_PACKAGE"
+    echo 'bus-allow private' >>/etc/hearsay/fleet.conf
+    claim "and starts a member" systemctl start $UNIT
+    sed -i '/^bus-allow/d' /etc/hearsay/fleet.conf # the new release refuses this file
     pid=$(pid) old=$(hearsayd --version)
     claim "the guide's steps print the line to add" \
         prints "'bus-allow private'" follow_the_upgrade_guide

@@ -23,18 +23,7 @@ class Mixed(Watched):
         self.master = self.traffic.old
         self.agent = self.cluster.agent_of(self.master)
 
-    def exempt(self, name):
-        return self.master.place.run("nft", "list", "set", "inet", "hearsay_6379", name)
-
-    def test_a_previous_agent_exempts_only_the_guards_connections(self):
-        """NAMES_PORT in a lease's reply."""
-        self.begin_with_old("agents")
-        self.cluster.wait(lambda: all(f"{guard.host} . " in self.exempt("links4")
-                                      for guard in self.cluster.guards), "the guards are exempt")
-        self.assertNotIn("elements", self.exempt("exempt4"))
-
     def test_previous_guards_hand_over_for_a_master_without_agents(self):
-        """REFUSES_GUARDS in a lease's request."""
         self.begin_with_old("guards")
         agents = self.agent, self.cluster.agents[lab.SHARDS]
         for agent in agents:
@@ -47,20 +36,17 @@ class Mixed(Watched):
         self.assertEqual((self.traffic.outcome().lost, self.cluster.promotions()), (0, 0))
 
     def test_an_agent_inherits_the_other_releases_table_and_still_fences(self):
-        """The table of this release lacks two sets."""
         self.begin_with_old("agents")
         for binary in lib.HEARSAYD, OLD, lib.HEARSAYD:
             if binary == OLD:  # a stop removes the table, so the next start makes its own
                 self.agent.stop()
                 self.agent.start()
                 self.cluster.wait_leased(lab.SHARDS)
-                self.assertNotIn("exempt4", self.rules())
             self.agent.kill()
             self.agent.binary = binary
             self.agent.start()
             self.traffic.wait_writes(time.monotonic() + 2 * lab.LEASE_S)
             self.cluster.wait_leased(lab.SHARDS)
-            self.assertEqual("@exempt4" in self.rules(), binary == OLD)
         self.assertEqual(self.cluster.promotions(), 0)
         self.cluster.switch.partition(self.master.place, self.cluster.near)
         self.traffic.wait_promoted()

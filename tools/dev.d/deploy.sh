@@ -53,7 +53,7 @@ deploy_boot() {
     as_root tar -C $root -xf $BASE
     as_root cp tests/deploy/{inside,inside_upgrade,installed_fleet}.sh "$(the_package)" $root/opt/
     previous_package
-    as_root cp "$PREVIOUS_TREE"/build/hearsay_*.deb $root/opt/keyless.deb
+    as_root cp "$PREVIOUS_TREE"/build/hearsay_*.deb $root/opt/old.deb
     # There is no network in the container, so what the package needs comes first.
     quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
         --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" ||
@@ -65,7 +65,7 @@ SuccessAction=poweroff-force
 FailureAction=poweroff-force
 [Service]
 Type=oneshot
-ExecStart=/bin/bash -c 'exec /opt/inside.sh /opt/hearsay_*.deb /opt/keyless.deb'
+ExecStart=/bin/bash -c 'exec /opt/inside.sh /opt/hearsay_*.deb /opt/old.deb'
 StandardOutput=file:/opt/result
 UNIT
     as_root ln -s ../inside.service $root/etc/systemd/system/multi-user.target.wants/
@@ -122,7 +122,7 @@ role_on_hosts() {
     local dir=$PACKAGE_DIR/hosts
     deploy_base
     as_root tests/deploy/hosts.sh unpack "$1" $BASE $dir
-    as_root env HS_ANSIBLE="${3:-}" HS_KEYLESS_TREE="$PREVIOUS_TREE" \
+    as_root env HS_ANSIBLE="${3:-}" HS_PREVIOUS_TREE="$PREVIOUS_TREE" \
         unshare --net tests/deploy/hosts.sh "${2:-play}" "$1" $BASE $dir
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # previous: the previous release and its tests, against this tree's programs.
 
-PREVIOUS_RELEASE=25ee39537756cf7ab9d7b1cd392186186a80e4d2 # update it after each release
+PREVIOUS_RELEASE=2ad2d770034cf5eef43dc35c9401ed16a954dfab # update it after each release
 PREVIOUS_TREE=$ROOT/build/releases/$PREVIOUS_RELEASE
 PREVIOUS_HEARSAYD=$PREVIOUS_TREE/build/hearsayd
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
@@ -67,7 +67,6 @@ unpack_previous_tests() {
     unpack_release $PREVIOUS_RELEASE "$1"
     ! grep -q '^--- ' tests/previous.patch || patch -s -f -p1 -d "$1" <tests/previous.patch
     released=$1/$list
-    [ -f "$released" ] || released=$1/docs/reference/metrics.md # the full list of 1.10.0
     ! metric_names "$released" | grep -vxFf <(metric_names $list) ||
         die "the metrics above were released, and no longer exist"
     cp $list "$released" # the old tests require their list to have the new metrics too

@@ -151,9 +151,9 @@ scenario_access() {
     refused 'anonymousAdmin=true' helm upgrade guards "$CHART" --set guard.monitor=127.0.0.1:1
     upgrade_to open guards --set guard.monitor=127.0.0.1:1,anonymousAdmin=true \
         --set clientAllow=private,busAllow=private
-    helm install own "${old[@]}" --set 'extraConfig=requirepass chosen'
+    helm install own "${old[@]}" --set 'extraConfig=requirepass chosen,clientAllow=any'
     refused 'add: --set clientAllow=any[[:space:]]+To' \
-        helm upgrade own "$CHART" --reset-then-reuse-values
+        helm upgrade own "$CHART" --reset-then-reuse-values --set clientAllow=
     upgrade_to closed own --reset-then-reuse-values --set clientAllow=private
     says NOAUTH anonymous own-0 hearsay members
     upgrade_to closed own --reset-values
@@ -219,17 +219,8 @@ install_previous() { # install_previous RELEASE OPTION...
     helm install "$1" previous/chart --wait "${@:2}"
 }
 
-versions() { kubectl get statefulset,daemonset -o 'jsonpath={..metadata.generation}'; }
-
-# upgrade_previous RELEASE OPTION...: the first attempt stops, and its advice suffices.
-upgrade_previous() {
-    local before advice
-    before=$(versions)
-    ! helm upgrade "$1" "$CHART" "${@:2}" 2>refusal || fail "an upgrade may cut off clients"
-    [ "$(versions)" = "$before" ] || fail "a refused upgrade changes pods"
-    cat refusal
-    read -ra advice < <(sed -n 's/^To cut nobody off, add://p' refusal)
-    helm upgrade "$1" "$CHART" --wait --timeout 15m "${@:2}" "${advice[@]}"
+upgrade_previous() { # upgrade_previous RELEASE OPTION...
+    helm upgrade "$1" "$CHART" --wait --timeout 15m "${@:2}"
     kubectl get pod -o 'jsonpath={..spec.containers[*].image}' >images
     ! grep hearsay:previous images || fail "a pod was not upgraded"
     judge_answers
@@ -261,14 +252,23 @@ scenario_upgrade_every_node() {
     upgrade_previous fleet --reuse-values
 }
 
-# A fleet of 1.10.0 without a key, whose client publishes without a password.
+versions() { kubectl get statefulset,daemonset -o 'jsonpath={..metadata.generation}'; }
+
+# An open fleet without a key, whose client publishes without a password. An upgrade that omits the
+# values for access stops, and its advice suffices.
 scenario_upgrade_keyless() {
-    install_previous fleet -f previous/values-fleet.yaml --set fleet.keySecret=,replicas=2
+    local before advice
+    local omitted=(--reset-then-reuse-values --set 'busAllow=,clientAllow=,anonymousPubSub=')
+    install_previous fleet -f previous/values-fleet.yaml --set fleet.keySecret=,replicas=2 \
+        --set busAllow=private,clientAllow=any,anonymousPubSub=true
     start_client 0 publish
-    refused 'anonymousAdmin=false' helm upgrade fleet "$CHART" --reuse-values
-    upgrade_previous fleet --reset-then-reuse-values
+    before=$(versions)
+    ! helm upgrade fleet "$CHART" "${omitted[@]}" 2>refusal || fail "an upgrade may cut off clients"
+    [ "$(versions)" = "$before" ] || fail "a refused upgrade changes pods"
     says 'clientAllow=any' cat refusal
     says 'busAllow=private' cat refusal
+    read -ra advice < <(sed -n 's/^To cut nobody off, add://p' refusal)
+    upgrade_previous fleet "${omitted[@]}" "${advice[@]}"
     refused 'anonymousPubSub=true' helm upgrade fleet "$CHART" --reuse-values \
         --set anonymousPubSub=
     manual kubernetes.md 'Publishing from a pod'
