@@ -81,7 +81,8 @@ hs_module(services/definitions HEADERS definitions services offer deltas USES ba
 hs_module(services/catalog HEADERS catalog selection USES base topo definitions)
 hs_module(services/registry USES base sync definitions)
 hs_module(host HEADERS host cpu_limit USES base wire topo LIBS ${MNL_LIB})
-hs_module(conf HEADERS conf omitted USES base wire resp topo definitions LIBS ${CRYPTO_LIB})
+hs_module(conf HEADERS conf explain omitted workload USES base wire resp topo definitions
+          LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp topo tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})

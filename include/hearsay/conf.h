@@ -12,6 +12,7 @@
 #include "hearsay/definitions.h"
 #include "hearsay/tags.h"
 #include "hearsay/wire.h"
+#include "hearsay/workload.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -239,27 +240,6 @@ enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
 /* Beyond these limits, warnings are dropped or truncated, and messages omit the location. */
 enum { HS_CONF_WARNINGS_MAX = 64, HS_CONF_WARNING_LEN = 800 };
 enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
-
-/* The CPU time of a fixed task on this host: after a sleep, and with warm caches. 0: unknown. */
-struct hs_conf_speed {
-    double cold_us, warm_us;
-};
-
-/* What --explain assumes of a fleet. The defaults are those of hearsay-bench. */
-struct hs_conf_workload {
-    double services, tags; /* instances per member, and tags per instance */
-    double churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
-    double watchers;       /* blocking queries that clients repeat on this member's consul-port */
-    bool is_given;         /* on the command line: any of these five */
-    bool has_services, has_tags, has_queries; /* on the command line */
-    bool is_configured;              /* `services` counts the instances of the configuration */
-    bool has_definitions;            /* the configured instances need more than a plain list */
-    double extra_bytes;              /* per configured instance, beyond the usual size */
-    double rate, payload, zones;     /* of a broadcast; messages per second, or 0 for none */
-    double publishers;               /* members that share `rate`; 0 counts as 1 */
-    bool has_broadcast, has_payload; /* on the command line: any of these four, and `payload` */
-    struct hs_conf_speed speed;
-};
 
 /* The outcome of hs_conf_load(). */
 struct hs_conf_result {
@@ -540,23 +520,5 @@ void hs_conf_print_help(void);
 void hs_conf_print_version(void);
 /* The generated part of docs/reference/configuration.md, to standard output. */
 void hs_conf_print_reference(void);
-
-/* ---- --explain ---- */
-
-/* Takes the size of an instance from `instances`. Also takes the numbers of instances and tags,
- * unless the command line has them. */
-void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instances);
-/* The expected resident memory of a node, and the part that holds definitions, in bytes. */
-double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
-                              const struct hs_conf_workload *w);
-/* The CPU time per second with which a node keeps the promise of recovery. */
-double hs_conf_recovery_us(const struct hs_conf *c, uint32_t nodes,
-                           const struct hs_conf_workload *w, double handshake_us);
-double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *w);
-/* The estimate; and its warnings about ignored options and excessive loads. To standard output. */
-void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
-                           const struct hs_conf_workload *w);
-void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,
-                                    const struct hs_conf_workload *w);
 
 #endif

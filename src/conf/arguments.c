@@ -60,62 +60,6 @@ static int option(struct conf_loader *l, int argc, char **argv)
     return conf_load_words(l, args, n) ? used : 0;
 }
 
-struct explain_row {
-    const char *name;
-    double min, max, *to;
-    bool is_whole;
-};
-
-static bool explain_number(struct conf_loader *l, const struct explain_row *row, const char *text)
-{
-    char *end;
-    double v = strtod(text, &end);
-    if (end == text || *end != '\0' || !(v >= row->min && v <= row->max) ||
-        (row->is_whole && v != (uint32_t)v))
-        return conf_refuse(l, "%s takes a number from %.0f to %.0f", row->name, row->min, row->max);
-    *row->to = v;
-    return true;
-}
-
-/* The options of --explain, with the result of mode(). Their names and limits are those of
- * hearsay-bench. */
-static int explain_option(struct conf_loader *l, int argc, char **argv)
-{
-    struct hs_conf_workload *w = &l->r->workload;
-    double nodes = l->r->explain_nodes;
-    const struct explain_row rows[] = {{"--nodes", 2, HS_SLOTS, &nodes, true},
-                                       {"--peers", 2, HS_SLOTS, &nodes, true},
-                                       {"--services", 0, HS_INSTANCES_MAX, &w->services, false},
-                                       {"--instance-tags", 0, 16, &w->tags, false},
-                                       {"--churn", 0, 100000, &w->churn, false},
-                                       {"--queries", 0, 1000000, &w->queries, false},
-                                       {"--watchers", 0, 4096, &w->watchers, true},
-                                       {"--rate", 0, 100000000, &w->rate, false},
-                                       {"--payload", 1, 1000000, &w->payload, true},
-                                       {"--publishers", 1, HS_SLOTS, &w->publishers, true},
-                                       {"--zones", 1, 100, &w->zones, true}};
-    size_t n = strcspn(argv[0], "=");
-    bool has_value = argv[0][n] == '=';
-    const char *text = has_value ? argv[0] + n + 1 : argc > 1 ? argv[1] : "";
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (strlen(rows[i].name) != n || strncmp(argv[0], rows[i].name, n) != 0)
-            continue;
-        if (!explain_number(l, &rows[i], text))
-            return -1;
-        l->r->explain_nodes = (uint32_t)nodes;
-        bool is_broadcast = rows[i].to == &w->rate || rows[i].to == &w->payload ||
-                            rows[i].to == &w->zones || rows[i].to == &w->publishers;
-        w->has_broadcast = w->has_broadcast || is_broadcast;
-        w->is_given = w->is_given || (rows[i].to != &nodes && !is_broadcast);
-        w->has_services = w->has_services || rows[i].to == &w->services;
-        w->has_tags = w->has_tags || rows[i].to == &w->tags;
-        w->has_payload = w->has_payload || rows[i].to == &w->payload;
-        w->has_queries = w->has_queries || rows[i].to == &w->queries;
-        return has_value ? 1 : 2;
-    }
-    return 0;
-}
-
 static int reload_option(struct conf_loader *l, const char *text)
 {
     int64_t pid;
@@ -144,14 +88,13 @@ static int mode(struct conf_loader *l, int argc, char **argv)
     else if (strcmp(a, "--reload") == 0)
         return reload_option(l, argc > 1 ? argv[1] : "");
     else
-        return explain_option(l, argc, argv);
+        return conf_explain_option(l, argc, argv);
     return 1;
 }
 
 static bool options(struct conf_loader *l, int argc, char **argv)
 {
-    l->r->workload = (struct hs_conf_workload){
-        .services = 3, .churn = 10, .queries = 100, .payload = 64, .zones = 1};
+    conf_explain_defaults(&l->r->workload);
     for (int i = 0; i < argc;) {
         int used = mode(l, argc - i, argv + i);
         if (used == 0 && strncmp(argv[i], "--", 2) != 0)
@@ -165,19 +108,7 @@ static bool options(struct conf_loader *l, int argc, char **argv)
             return false;
         i += used;
     }
-    if (l->r->mode == HS_CONF_EXPLAIN && l->r->explain_nodes == 0)
-        return conf_refuse(l, "--explain needs --nodes N");
-    if (l->r->mode == HS_CONF_EXPLAIN && l->r->workload.publishers > l->r->explain_nodes)
-        return conf_refuse(l, "--publishers must not exceed --nodes");
-    if (l->r->mode == HS_CONF_RUN && l->r->explain_nodes != 0)
-        return conf_refuse(
-            l, "--nodes goes with --explain; to size a running node, set cluster-nodes-max");
-    if (l->r->mode == HS_CONF_RUN && l->r->workload.has_broadcast)
-        return conf_refuse(l, "--publishers, --rate, --payload and --zones go with --explain");
-    if (l->r->mode == HS_CONF_RUN && l->r->workload.is_given)
-        return conf_refuse(l, "--watchers, --instance-tags, --services, --churn and --queries go "
-                              "with --explain; to announce a service, use --service");
-    return true;
+    return conf_explain_check(l);
 }
 
 /* A valkey.conf may have more: with no data there is none but the first. */

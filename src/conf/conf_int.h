@@ -141,6 +141,13 @@ bool conf_refuse_line(struct conf_loader *l, const char *name, const char *text,
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* A template may fill only some of its `join` values. `i` is the row of `join`. Returns true. */
 bool conf_skip_empty_join(struct conf_loader *l, uint32_t i);
+/* explain_options.c. conf_explain_option() returns the arguments used, 0 for another option, and
+ * -1 if it failed. */
+void conf_explain_defaults(struct hs_conf_workload *w);
+int conf_explain_option(struct conf_loader *l, int argc, char **argv);
+bool conf_explain_check(struct conf_loader *l);
+void conf_explain_print_help(void);
+
 /* secret_words.c. Whether the value is a secret key, although the directive's values appear in the
  * log and in replies. */
 bool conf_exposes_key(const char *name, const char *value);

@@ -2,7 +2,7 @@
 #ifndef HEARSAY_CONF_EXPLAIN_H
 #define HEARSAY_CONF_EXPLAIN_H
 
-#include "hearsay/conf.h"
+#include "hearsay/explain.h"
 #include "hearsay/services.h"
 
 enum {

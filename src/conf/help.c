@@ -88,21 +88,8 @@ void hs_conf_print_help(void)
         "  --include FILE       read directives from FILE\n"
         "  --user NAME RULES    define an ACL user, as in redis.conf\n"
         "  --check-config       validate the configuration and exit\n"
-        "  --reload PID         send SIGHUP to that node, and exit with 1 if it refuses an edit\n"
-        "  --explain --nodes N  estimate the cost of this configuration in a cluster of N nodes\n"
-        "  --peers N            the same as --nodes\n"
-        "  --services N         with --explain and --fleet, the instances per member (default:\n"
-        "                       those of the configuration, or else 3)\n"
-        "  --instance-tags N    likewise, the tags of each instance (default: as configured, or "
-        "0)\n"
-        "  --churn N            likewise, the changes per second in the fleet (default 10)\n"
-        "  --queries N          likewise, the DNS queries per second to one member (default "
-        "100)\n"
-        "  --watchers N         likewise, the blocking queries on its consul-port (default 0)\n"
-        "  --rate N             with --explain, the broadcast messages per second (default: none)\n"
-        "  --payload BYTES      likewise, the size of each message (default 64)\n"
-        "  --publishers N       likewise, the members that share --rate (default 1)\n"
-        "  --zones N            with --explain, the number of availability zones (default 1)\n");
+        "  --reload PID         send SIGHUP to that node, and exit with 1 if it refuses an edit\n");
+    conf_explain_print_help();
     for (enum conf_group g = 0; g < CONF_GROUPS; g++) {
         printf("\n%s directives:\n", conf_group_titles[g]);
         for (uint32_t i = 0; i < conf_table_n; i++)

@@ -1,6 +1,7 @@
 /* explain.c - --explain: the estimate, the worst case, what to provision, and the warnings. */
 #include "daemon_int.h"
 
+#include "hearsay/explain.h"
 #include "hearsay/topo_builder.h"
 
 #include <inttypes.h>
