@@ -190,6 +190,39 @@ enum { HS_EVENTS_RETURNS_MAX = 256, HS_EVENTS_RETURNS_MS = 10 * 60 * 1000 };
 uint32_t hs_events_returns(struct hs_events *w, hs_mono now,
                            struct hs_node_id out[HS_EVENTS_RETURNS_MAX]);
 
+/* ---- the timeline: the members that this node has seen down; only with a `metrics-port` ---- */
+
+enum { HS_TIMELINE_MAX = 4096 /* intervals that have ended */, HS_MOMENT_DOWN_MAX = 100 };
+
+enum hs_down_state {
+    HS_DOWN_NO,
+    HS_DOWN_SUSPECTED,
+    HS_DOWN_UNSTABLE,
+    HS_DOWN_FAILED,
+    HS_DOWN_STATES
+};
+
+/* One member in one state. Its texts are those of the interval's start, and longer ones are cut. */
+struct hs_down {
+    struct hs_node_id id;
+    enum hs_down_state state;
+    int64_t from_ms, until_ms; /* Unix ms; until_ms is 0 while the state lasts */
+    char name[64], zone[64], address[HS_IP_LEN + 16];
+};
+
+struct hs_moment {
+    bool is_known;    /* this node was watching; otherwise only since_ms is valid */
+    int64_t since_ms; /* all earlier moments are unknown */
+    uint32_t counts[HS_DOWN_STATES];
+    struct hs_down focus; /* its state is HS_DOWN_NO unless that member was down */
+    uint32_t down_n;
+    struct hs_down down[HS_MOMENT_DOWN_MAX]; /* as many as fit */
+};
+
+/* `focus` may be NULL. Any thread. */
+void hs_events_moment(struct hs_events *w, int64_t at_ms, const struct hs_node_id *focus,
+                      struct hs_moment *out);
+
 /* Counters, for any thread. "_now" and "_max" values are gauges. */
 uint32_t hs_events_counters_n(void);
 const char *hs_events_counter_name(uint32_t i);

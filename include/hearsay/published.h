@@ -87,6 +87,7 @@ struct hs_published {
     char save_error[128];
     int save_errno;
     bool is_drain_saved; /* a restart would find this node drained or not, as `topo` shows it */
+    bool is_outdated;    /* a monitor repeats its last view, because it follows no cluster */
     int64_t started_ms;  /* Unix ms */
     hs_mono started_at;  /* for the uptime, which no step of the wall clock changes */
     uint64_t version;    /* increases with every publication, even if only times changed */

@@ -5,7 +5,6 @@ import json
 import os
 import signal
 import subprocess
-import time
 import urllib.error
 import urllib.request
 
@@ -73,7 +72,7 @@ class Fleet(PageTest):
         self.shows(CARDS, "db0 of 1 passing1 failing,web4 of 4 passing")
         webs[0].stop()
         webs[1].call("HEARSAY", "DRAIN")
-        calm_ms = int(time.time() * 1000)
+        calm_ms = self.watched_moment(self.page)
         webs[2].stop(signal.SIGKILL)
         self.shows(CARDS, "db0 of 1 passing1 failing,web1 of 3 passing1 down, 1 drained")
         self.shows(ROWS, "web-3,lb,web-2,web-10,web-1")

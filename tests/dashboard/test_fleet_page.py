@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 # test: group=waiting load=35 jobs=nightly
 """A fleet's page tells the truth about the past, and stays usable on any screen."""
+import re
 import signal
 import time
+import urllib.request
 
 import lib
 from lib.page_case import Node, PageTest, free_port
@@ -10,6 +12,12 @@ from lib.page_case import Node, PageTest, free_port
 ROWS = "[...byId('member-rows').rows].map((row) => row.cells[0].textContent).join()"
 FOCUS = "document.activeElement.textContent"
 OVERFLOW = "document.documentElement.scrollWidth - document.documentElement.clientWidth"
+
+
+def luminance(colour):
+    """As WCAG defines it."""
+    parts = [((int(part) / 255 + 0.055) / 1.055) ** 2.4 for part in re.findall(r"\d+", colour)]
+    return 0.2126 * parts[0] + 0.7152 * parts[1] + 0.0722 * parts[2]
 
 
 class FleetPage(PageTest):
@@ -37,6 +45,7 @@ class FleetPage(PageTest):
     def test_an_outage_survives_a_forget_but_is_unknown_after_a_restart(self):
         _, web = self.open("lb", "db", "web")
         web_id = web.call("CLUSTER", "MYID")
+        self.watched_moment(self.page)
         moment = self.outage_of(web)
         self.assertEqual(self.seed.call("CLUSTER", "FORGET", web_id), "OK")
         self.shows(ROWS, "db,lb")
@@ -47,6 +56,98 @@ class FleetPage(PageTest):
         self.seed.start()
         self.page.until("byId('verdict').textContent.startsWith('This page cannot know')")
         self.assertNotIn("failed", self.page.run("byId('figures').textContent"))
+
+    def at(self, moment):
+        """Returns the headline and the rows of that moment."""
+        self.page.run(f"go({{at: {moment}}})")
+        self.page.until("moment.at === page.state.at && (drawAll(), true)")
+        return self.page.run(f"byId('verdict').textContent + ': ' + {ROWS}")
+
+    def test_a_member_that_was_first_seen_down_stays_in_the_past_after_a_forget(self):
+        _, web = self.open("lb", "db", "web")
+        web_id = web.call("CLUSTER", "MYID")
+        self.outage_of(web)
+        http = free_port()
+        late = self.member("late", "--metrics-port", http, "--join", f"127.0.0.1:{self.seed.port}")
+        self.page.open(f"http://127.0.0.1:{http}/")
+        self.shows("page.present.self.name", "late")
+        moment = self.watched_moment(self.page)
+        self.assertEqual(late.call("CLUSTER", "FORGET", web_id), "OK")
+        self.shows(ROWS, "db,late,lb")
+        self.assertRegex(self.at(moment), "^1 member was down at .*: web$")
+        self.assertRegex(self.at("Date.now()"), "^This member saw no member down at .*: $")
+
+    def test_the_past_needs_no_events_and_a_pause_and_the_future_are_unknown(self):
+        _, web = self.open("lb", "db", "web")
+        calm = self.watched_moment(self.page)
+        down = self.outage_of(web)
+        for i in range(300):
+            self.seed.call("HEARSAY", "TAG", "SET", "turn", i)
+        self.seed.process.send_signal(signal.SIGSTOP)
+        time.sleep(4)
+        paused = int(time.time() * 1000)
+        self.seed.process.send_signal(signal.SIGCONT)
+        self.page.call("Page.reload")
+        self.page.until("page.present")
+        self.assertRegex(self.at(calm), "^This member saw no member down at .*: $")
+        self.assertRegex(self.at(down), "^1 member was down at .*: web$")
+        self.assertRegex(self.at(paused), "^This page cannot know .*: $")
+        for future in "Date.now() + 60000", repr("9" * 30):
+            self.assertEqual(self.at(future), "That time is in the future: ")
+            self.assertNotRegex(self.page.run("document.body.innerText"), "NaN|undefined")
+        self.assertEqual(self.page.errors, [])
+
+    def test_a_drain_shows_without_a_service_and_its_reason_is_found(self):
+        port = free_port()
+        bare, = self.open("lb", "bare", args=(
+            "--service", "web", 80, "none", "--consul-port", port, "--consul-register", "yes"))
+        bare.call("HEARSAY", "DRAIN")
+        urllib.request.urlopen(urllib.request.Request(
+            f"http://127.0.0.1:{port}/v1/agent/maintenance?enable=true&reason=kernel",
+            method="PUT")).close()
+        self.page.run(f"go({{node: '{bare.call('CLUSTER', 'MYID')}'}})")
+        self.shows("document.querySelector('.pill')?.textContent", "up, but drained")
+        self.page.run("go({q: 'KERNEL'})")
+        self.shows(ROWS, "lb")
+        self.shows("byId('member-rows').querySelector('.note').textContent", "drained: kernel")
+
+    def test_the_filter_ignores_the_case_of_other_alphabets(self):
+        self.open("Łódź-élan", "Рига-" + "x" * 20, "ΟΔΌΣ")
+        for word, name in ("łódź", "Łódź"), ("ŁÓDŹ", "Łódź"), ("рИГА", "Рига"), ("οδός", "ΟΔΌΣ"):
+            self.page.run(f"go({{q: '{word}'}})")
+            self.page.until(f"page.present.asked.q === '{word}' && (drawAll(), true)")
+            self.assertRegex(self.page.run(ROWS), f"^{name}[^,]*$")
+
+    def test_the_keyboard_keeps_its_focus_and_moves_the_slider_visibly(self):
+        self.open("lb", "db", args=("--service", "web", 80, "none"))
+        for before, control, after in (({}, "#service-list a", "instances"),
+                                       ({}, "#trail a", "members"),
+                                       ({"q": "db"}, "#member-count a", "members"),
+                                       ({"at": 1}, "#now", "moment")):
+            self.page.run(f"go({before})")
+            element = f"document.querySelector('{control}')"
+            self.page.until(f"{element} && canHaveFocus({element})")
+            self.page.run(f"{element}.focus()")
+            self.page.call("Input.dispatchKeyEvent", type="keyDown", key="Enter", text="\r",
+                           windowsVirtualKeyCode=13)
+            self.shows("document.activeElement.id", after)
+        self.page.press("ArrowLeft")
+        self.page.until("page.state.at !== null")
+        self.assertEqual(self.page.run("+byId('moment').value"), 9800)
+
+    def test_only_the_odd_release_stands_out_and_is_legible(self):
+        self.open("lb", "db", "web")
+        self.page.until("!source.asking")
+        notes, colours = self.page.run("""
+            page.present.usual_release = page.present.members.rows[0].release;
+            [...page.present.nodes.values()].find(({name}) => name === 'db').release = '9.9.9';
+            drawAll();
+            [[...document.querySelectorAll('td .note')].map((note) => note.textContent),
+             [getComputedStyle(document.querySelector('td .note')).color,
+              getComputedStyle(byId('member-table')).backgroundColor]]""")
+        self.assertEqual(notes, ["9.9.9"])
+        text, paper = map(luminance, colours)
+        self.assertGreaterEqual((paper + 0.05) / (text + 0.05), 4.5)
 
     def test_cards_have_working_commands_and_move_no_row_or_focus(self):
         _, web = self.open("lb", "db", "web")

@@ -29,7 +29,7 @@ class Page(PageTest):
         self.assertEqual(browser.run(text("#verdict")), "All slots are served")
         self.assertEqual(browser.run(text("#last")), "")
         self.assertIn("2 of 3 masters share zone zone-a", browser.run(text("#cards")))
-        calm_ms = int(time.time() * 1000)
+        calm_ms = self.watched_moment(browser)
         cluster.nodes[0].process.kill()
         browser.until(f"({text('#last')}).includes('delta')")
         # A replica may have told the verdict; then the first reports come a moment later.
@@ -39,21 +39,29 @@ class Page(PageTest):
         self.assertIn("1 failed", browser.run(text("#figures")).replace("\n", " "))
         self.assertEqual(browser.run("document.querySelectorAll('.tile .node.new').length"), 1)
 
-        # As it was: alpha is master again, and the address says which moment that is.
+        # The address says which moment is shown.
+        down_ms = int(time.time() * 1000)
         browser.run(f"go({{at: {calm_ms}, node: '{cluster.ids[0]}'}})")
-        browser.until(f"({text('#panel')}).includes('5,461: 0')")
-        self.assertEqual(browser.run("document.querySelectorAll('.tile .failed').length"), 0)
-        # An event of many owners names no slots, and none changes hands by it.
-        self.assertEqual(browser.run("""{
-            const view = {nodes: new Map(), owners: ['a']};
-            giveBack(view, {event: '+slots', n: '9000', old: '', new: ''});
-            view.owners[0]}"""), "a")
-        address = browser.run("location.href")
-        colleague = self.browse(address)
-        colleague.until(f"({text('#panel')}).includes('5,461: 0')")
+        browser.until(f"({text('#panel')}).includes('It was not seen down')")
+        self.assertIn("saw no node down", browser.run(text("#verdict")))
+        colleague = self.browse(browser.run(f"location.href.replace({calm_ms}, {down_ms})"))
+        colleague.until(f"/^failed\\s+alpha/.test(({text('#panel')}).replace('×', '').trim())")
+        self.assertIn("1 node was down", colleague.run(text("#verdict")))
         browser.run("history.back()")
         browser.until("document.querySelectorAll('.tile .failed').length === 1")
         self.assertEqual(browser.errors + colleague.errors, [])
+
+    def test_a_master_that_was_replaced_while_it_restarted_claims_no_plan(self) -> None:
+        cluster = PageCluster(["alpha", "beta", "gamma", "delta"], 3)
+        self.addCleanup(cluster.close)
+        old, heir, http = cluster.nodes[0], cluster.nodes[3], free_port()
+        old.kill()
+        self.assertEqual(heir.call("CLUSTER", "FAILOVER", "TAKEOVER"), "OK")
+        old.args += ["--metrics-port", http]
+        old.start()
+        browser = self.browse(f"http://127.0.0.1:{http}/")
+        story = " ".join(browser.until(text("#last")).split())
+        self.assertRegex(story, "^Last change of master alpha restarted, .* Cause unknown .* delta")
 
     def test_a_guard_is_no_empty_shard(self) -> None:
         cluster = PageCluster(["alpha", "beta"], 2)

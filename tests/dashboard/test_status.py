@@ -94,7 +94,7 @@ class Status(PageTest):
                                                   "hearsay_slots_unavailable")], [1, 4, 0])
 
         self.assertEqual(new.call("CLUSTER", "FAILOVER"), "OK")
-        browser.until(f"{CHAIN}.startsWith('Last switchover')")
+        browser.until(f"{CHAIN}.startsWith('Last change of master')")
         self.assertEqual(browser.run("document.querySelectorAll('#last .bad').length"), 0)
 
         for server in (second, third):

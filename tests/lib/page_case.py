@@ -60,6 +60,12 @@ class PageTest(lib.Case):
         if find() is None:
             self.fail("no chromium on PATH; install it, or name it in HS_CHROMIUM")
 
+    @staticmethod
+    def watched_moment(browser: Browser) -> int:
+        """Returns the present, as soon as the serving node watches its cluster."""
+        return int(browser.until("(async (at) => (await ask(`api/moment?at=${at}`)).totals && at)"
+                                 "(Date.now())"))
+
     def browse(self, url: str, **how: Any) -> Browser:
         browser = Browser(**how)
         self.addCleanup(browser.close)

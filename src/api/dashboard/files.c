@@ -12,6 +12,7 @@
     SOURCE("dom.js") \
     SOURCE("cluster.js") \
     SOURCE("history.js") \
+    SOURCE("moment.js") \
     SOURCE("words.js") \
     SOURCE("verdict.js") \
     SOURCE("grid.js") \

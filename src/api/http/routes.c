@@ -199,6 +199,8 @@ static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, c
         return http_answer_services(m, c, true);
     if (strcmp(url, "/api/view") == 0)
         return view_answer(m, c);
+    if (strcmp(url, "/api/moment") == 0)
+        return moment_answer(m, c);
     if (strcmp(url, "/api/events") == 0)
         return is_head ? stream_head(c) : stream_open(m, c);
     if (hs_dashboard_file(url, &file))

@@ -165,6 +165,8 @@ void metrics_forget(struct hs_http *m);
 /* ---- view.c: /api/view ---- */
 
 enum MHD_Result view_answer(struct hs_http *m, struct MHD_Connection *c);
+/* moment.c */
+enum MHD_Result moment_answer(struct hs_http *m, struct MHD_Connection *c);
 
 /* ---- access.c: who may read ---- */
 

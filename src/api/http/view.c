@@ -67,10 +67,10 @@ static void put_events(struct hs_buffer *out, struct hs_events *w, const struct 
     uint64_t first = hs_events_first(w), start = r->recalls || r->since < first ? first : r->since;
     uint64_t oldest = hs_events_oldest(w), lost = 0;
     uint64_t skipped_n = r->since >= first && oldest > r->since ? oldest - r->since : 0;
-    uint32_t left[GROUPS + 1] = {0}, written_n = 0;
+    uint32_t left[GROUPS + 1] = {0};
     for (uint64_t seq = start; hs_events_next(w, &seq, &e, &lost) && seq <= newest;)
         left[group_of(r, &e)]++;
-    hs_buffer_printf(out, "\"events\":[");
+    hs_json_open(out, "events", '[');
     for (uint64_t seq = start; hs_events_next(w, &seq, &e, &lost) && seq <= newest;) {
         enum group group = group_of(r, &e);
         bool wants_past = r->since == 0 || (r->recalls && group == OF_CHOICE);
@@ -80,11 +80,14 @@ static void put_events(struct hs_buffer *out, struct hs_events *w, const struct 
             skipped_n += seq > r->since;
             continue;
         }
-        hs_buffer_printf(out, "%s[%" PRIu64 ",", written_n++ > 0 ? "," : "", seq);
+        hs_json_open(out, NULL, '[');
+        hs_json_uint(out, NULL, seq);
         hs_dashboard_put_event(out, hs_events_row(e.kind)->name, e.at_ms, e.text);
-        hs_buffer_put(out, "]", 1);
+        hs_json_close(out, ']');
     }
-    hs_buffer_printf(out, "],\"skipped\":%" PRIu64 ",\"first\":%" PRIu64 ",", skipped_n, first);
+    hs_json_close(out, ']');
+    hs_json_uint(out, "skipped", skipped_n);
+    hs_json_uint(out, "first", first);
 }
 
 /* ---- how to reach this node ---- */
@@ -156,13 +159,13 @@ static bool put_view(struct hs_buffer *out, struct hs_http *m, const struct requ
         .prefers_zone = own->conf.service_prefer_zone,
         .now = now->now.mono,
     };
-    hs_buffer_printf(out, "\"age_ms\":%" PRId64 ",\"view\":", now->now.mono.ms - own->published_ms);
-    if (!hs_view_put(out, &source, &r->query)) {
-        hs_buffer_printf(out, "null,\"searching\":true,");
-        return false;
-    }
-    hs_buffer_put(out, ",", 1);
-    return true;
+    hs_json_int(out, "age_ms", now->now.mono.ms - own->published_ms);
+    hs_json_key(out, "view");
+    if (hs_view_put(out, &source, &r->query))
+        return true;
+    hs_json_string(out, NULL, NULL);
+    hs_json_bool(out, "searching", true);
+    return false;
 }
 
 static void render(struct hs_buffer *out, struct hs_http *m, const struct request *r)
@@ -176,11 +179,12 @@ static void render(struct hs_buffer *out, struct hs_http *m, const struct reques
     }
     bool is_fleet = m->now.health->report.scope == HS_HEALTH_MEMBERSHIP && !r->has_grid;
     bool is_paged = m->now.cluster == m->now.view && (is_fleet || r->query.service != NULL);
-    hs_buffer_put(out, "{", 1);
+    hs_json_open(out, NULL, '{');
     if (is_paged && put_view(out, m, r, newest))
         put_events(out, m->conf.watch, r, newest);
     put_access(out, &m->now.view->conf);
-    hs_buffer_put(out, "}\n", 2);
+    hs_json_close(out, '}');
+    hs_buffer_puts(out, "\n");
     metrics_end(&m->conf, &m->now);
 }
 

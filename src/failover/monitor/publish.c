@@ -75,6 +75,7 @@ static struct hs_published *build(struct hs_monitor *m)
     p->conf.require_full_coverage = !m->settings.allows_partial_coverage;
     p->conf_n += m->settings.changes;
     p->published_ms = m->now.mono.ms;
+    p->is_outdated = m->state != HS_MONITOR_FOLLOWING;
     p->version = ++m->publications;
     return p;
 }

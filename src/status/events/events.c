@@ -51,11 +51,13 @@ struct hs_events *hs_events_create(const struct hs_events_conf *conf)
     w->was = hs_reserve(conf->nodes_max * sizeof(w->was[0]));
     w->is = hs_reserve(conf->nodes_max * sizeof(w->is[0]));
     w->buckets = hs_reserve((4 * (size_t)conf->nodes_max + 16) * sizeof(w->buckets[0]));
+    w->timeline = timeline_create(conf->nodes_max);
     /* Microseconds of the clock: more than a run before could have told. */
     uint64_t before_first = (uint64_t)hs_clock().wall.ms * 1000;
     w->announced = before_first;
     bool ok = journal_init(&w->journal, before_first) && w->was != NULL && w->is != NULL &&
-              w->buckets != NULL && w->look_lock != NULL && hs_wake_init(&w->wake) == 0;
+              w->buckets != NULL && w->timeline != NULL && w->look_lock != NULL &&
+              hs_wake_init(&w->wake) == 0;
     if (!ok) {
         hs_events_destroy(w);
         return NULL;
@@ -70,6 +72,7 @@ void hs_events_destroy(struct hs_events *w)
     if (w->wake.fd >= 0)
         hs_wake_fini(&w->wake);
     journal_fini(&w->journal);
+    timeline_destroy(w->timeline);
     hs_lock_destroy(w->look_lock);
     hs_published_drop(w->seen);
     hs_free(w->was);
@@ -110,6 +113,7 @@ void events_look(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->new->nodes_n <= w->conf.nodes_max);
     EVENTS_COUNT(w, looks);
+    timeline_look(w, k); /* before the events, whose readers may ask about their moments */
     if (k->old != NULL && k->old != k->new)
         events_tell_differences(w, k);
     /* That search visits every node, so the patches of a large fleet share it. */
@@ -178,6 +182,8 @@ static void compare(struct hs_events *w, const struct hs_published *own,
         .new = cluster->topo,
         .now = hs_clock(),
         .timeout_ms = cluster->conf.node_timeout_ms,
+        .has_dashboard = own->conf.metrics_port != 0,
+        .is_outdated = cluster->is_outdated,
         .watches_only = hs_conf_watches_only(&own->conf),
         .asked_for_data_ms = atomic_load_explicit(&w->asked_for_data_ms, memory_order_relaxed),
         .certificate_end_s = w->conf.tls != NULL ? hs_tls_active_dates(w->conf.tls).end_s : 0,

@@ -1,7 +1,7 @@
 /* events_int.h - what the files of this module share.
  *
- * All of struct hs_events but the journal, the counters and `stop` belongs to the holder of
- * `look_lock`: the event thread, or the owner in hs_events_take_routine().
+ * All of struct hs_events but the journal, the timeline, the counters and `stop` belongs to the
+ * holder of `look_lock`: the event thread, or the owner in hs_events_take_routine().
  */
 #ifndef HEARSAY_EVENTS_INT_H
 #define HEARSAY_EVENTS_INT_H
@@ -89,6 +89,7 @@ struct member_return {
 
 struct history {
     uint64_t crashes_n, switches_n, returns_n; /* ever */
+    _Atomic int64_t crashed_ms;                /* Unix ms at which the last crash was noted */
     struct crash crashes[EVENTS_FAILOVERS_MAX];
     struct hs_events_switch switches[EVENTS_FAILOVERS_MAX];
     struct member_return returns[HS_EVENTS_RETURNS_MAX];
@@ -151,11 +152,12 @@ struct ended {
 struct look {
     const struct hs_topo *old, *new;
     struct hs_now now;
-    int64_t timeout_ms;        /* the node timeout of the compared cluster */
-    bool watches_only;         /* this node: it is to have no replicas */
-    int64_t asked_for_data_ms; /* mono, when a replica wanted some last; 0 for never */
-    int64_t certificate_end_s; /* Unix seconds; 0 for none */
-    const char *save_error;    /* "" if the last save worked */
+    int64_t timeout_ms;              /* the node timeout of the compared cluster */
+    bool has_dashboard, is_outdated; /* the second as in struct hs_published */
+    bool watches_only;               /* this node: it is to have no replicas */
+    int64_t asked_for_data_ms;       /* mono, when a replica wanted some last; 0 for never */
+    int64_t certificate_end_s;       /* Unix seconds; 0 for none */
+    const char *save_error;          /* "" if the last save worked */
     uint64_t save_failures;
     struct hs_tls_refusal refusals[HS_TLS_REFUSALS_MAX];
     uint32_t refusals_n;
@@ -187,6 +189,7 @@ struct hs_events {
     struct ended ended[EVENTS_ENDED_MAX]; /* a ring */
     uint32_t ended_n;
     struct history history;
+    struct timeline *timeline;
     int64_t lines_ms; /* mono; what is left of the log's limit, as time */
     _Atomic uint64_t counters[EVENTS_COUNTERS_N];
     _Atomic uint64_t begun[HS_CONDITIONS], now[HS_CONDITIONS];
@@ -225,6 +228,13 @@ void events_services(struct hs_events *w, const struct look *k, const struct hs_
 void events_clear_buckets(struct hs_events *w, uint32_t n);
 /* Fills w->was and w->is, at least for the nodes that may have changed. */
 void events_match(struct hs_events *w, const struct look *k);
+
+/* timeline.c. NULL: no memory. */
+struct timeline *timeline_create(uint32_t nodes_max);
+void timeline_destroy(struct timeline *t);
+/* On the owner's thread, for every snapshot. A long gap between two calls is a pause. */
+void timeline_published(struct timeline *t, int64_t now_ms);
+void timeline_look(struct hs_events *w, const struct look *k);
 
 /* conditions/ */
 void events_found(struct hs_events *w, const struct look *k, const struct finding *found);

@@ -28,6 +28,7 @@ void hs_events_note_crash(struct hs_events *w, const struct hs_node_id *master, 
     struct crash *c = crash_of(h, master);
     if (c == NULL)
         c = &h->crashes[h->crashes_n++ % EVENTS_FAILOVERS_MAX];
+    atomic_store(&h->crashed_ms, hs_clock().wall.ms);
     *c = (struct crash){*master, hs_clock().wall.ms - known_ms, .replaced_after_ms = -1};
     hs_lock_release(w->journal.lock);
 }

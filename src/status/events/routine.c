@@ -44,12 +44,22 @@ static bool has_same_facts(const struct hs_published *a, const struct hs_publish
 
 bool hs_events_take_routine(struct hs_events *w, const struct hs_published *p)
 {
+    bool has_dashboard = p->conf.metrics_port != 0;
+
+    if (has_dashboard)
+        timeline_published(w->timeline, p->topo->taken_ms);
     if (!p->topo->is_patch || w->conf.monitored != NULL || !hs_lock_try(w->look_lock))
         return false;
     const struct look k = {
-        .old = w->seen != NULL ? w->seen->topo : NULL, .new = p->topo, .now = hs_clock()};
+        .old = w->seen != NULL ? w->seen->topo : NULL,
+        .new = p->topo,
+        .now = hs_clock(),
+        .timeout_ms = p->conf.node_timeout_ms,
+        .has_dashboard = has_dashboard,
+    };
     bool is_taken = k.old != NULL && has_same_facts(w->seen, p) && is_routine(&k);
     if (is_taken) {
+        timeline_look(w, &k);
         events_tell_differences(w, &k);
         events_remember(w, p);
     }

@@ -179,7 +179,12 @@ void health_put_drains(const struct assessment *a, struct hs_buffer *out)
             health_group_add(&drained, ix);
     if (drained.members_n == 0)
         return;
-    hs_buffer_printf(out, "; %u %s drained: ", drained.members_n,
+    bool follows_members = a->report->verdict == HS_HEALTH_HEALTHY ||
+                           a->report->problems[0].code == HS_HEALTH_NODE_DOWN;
+    hs_buffer_printf(out, "; %u %s%s drained: ", drained.members_n,
+                     follows_members          ? ""
+                     : drained.members_n == 1 ? "member "
+                                              : "members ",
                      drained.members_n == 1 ? "is" : "are");
     health_put_examples(out, a->topo, &drained);
 }

@@ -65,16 +65,10 @@ struct view_word *search_word(struct hs_view_cache *c, const struct hs_topo *t, 
 
 /* ---- one text ---- */
 
-/* Ignores the case of ASCII and Latin-1 letters, whose two forms differ in CASE_BIT. */
-static bool is_match(const char *p, const struct needle *w)
+/* The bits in which this byte can differ from its place in the other form of its letter. */
+static uint8_t case_bits(char byte)
 {
-    for (size_t i = 0; i < w->n; i++) {
-        uint8_t lower = (uint8_t)p[i] | CASE_BIT;
-        bool is_letter = (lower >= 'a' && lower <= 'z') || (i > 0 && p[i - 1] == '\xc3');
-        if (p[i] != w->text[i] && !(is_letter && (p[i] ^ w->text[i]) == CASE_BIT))
-            return false;
-    }
-    return true;
+    return (uint8_t)byte < 0x80 ? CASE_BIT : 0x7f;
 }
 
 /* The needle at one of the 16 positions from p on, or NULL. Its first and last byte are compared at
@@ -85,8 +79,9 @@ static inline const char *find_in_block(const char *p, const struct needle *w)
     uint64_t halves[2];
     memcpy(&first, p, sizeof(first));
     memcpy(&last, p + w->n - 1, sizeof(last));
-    block fits = (block)(((first | CASE_BIT) == (uint8_t)(w->text[0] | CASE_BIT)) &
-                         ((last | CASE_BIT) == (uint8_t)(w->text[w->n - 1] | CASE_BIT)));
+    uint8_t first_bits = case_bits(w->text[0]), last_bits = case_bits(w->text[w->n - 1]);
+    block fits = (block)(((first | first_bits) == (uint8_t)(w->text[0] | first_bits)) &
+                         ((last | last_bits) == (uint8_t)(w->text[w->n - 1] | last_bits)));
     memcpy(halves, &fits, sizeof(halves));
     if ((halves[0] | halves[1]) == 0)
         return NULL;
@@ -94,7 +89,7 @@ static inline const char *find_in_block(const char *p, const struct needle *w)
         uint64_t bits = le64toh(halves[half]) & UINT64_C(0x0101010101010101);
         for (; bits != 0; bits &= bits - 1) {
             const char *at = p + half * sizeof(bits) + __builtin_ctzll(bits) / CHAR_BIT;
-            if (is_match(at, w))
+            if (letters_are_equal(at, w->text, w->n))
                 return at;
         }
     }
@@ -108,7 +103,8 @@ static const char *find(const char *p, const char *end, const struct needle *w)
         if ((at = find_in_block(p, w)) != NULL)
             return at;
     for (; (size_t)(end - p) >= w->n; p++)
-        if (((p[0] ^ w->text[0]) & ~CASE_BIT) == 0 && is_match(p, w))
+        if ((uint8_t)((p[0] ^ w->text[0]) & ~case_bits(w->text[0])) == 0 &&
+            letters_are_equal(p, w->text, w->n))
             return p;
     return NULL;
 }

@@ -82,6 +82,8 @@ static uint8_t words_of_member(const struct survey *s, uint32_t node)
     const char *ip = hs_catalog_address(s->topo, node);
     uint8_t words = words_in(s, n->nodename) | words_in(s, n->hostname) | words_in(s, ip) |
                     words_in(s, n->zone) | words_in(s, n->tags) | words_of_report(s, n);
+    if (n->is_drained)
+        words |= words_in(s, hs_catalog_drain_reason(s->topo, node));
     for (uint32_t i = 0; i < s->words_n; i++) {
         const char *word = s->words[i]->text;
         size_t word_n = s->words[i]->n;

@@ -92,12 +92,23 @@ static void put_mentioned(struct hs_buffer *out, const struct survey *s)
     hs_json_close(out, ']');
 }
 
+/* Only while the releases differ. A row shows any other release. */
+static void put_usual_release(struct hs_buffer *out, const struct hs_census *releases)
+{
+    const struct hs_census_group *usual = releases->groups;
+    for (uint32_t i = 1; i < releases->n; i++)
+        usual = releases->groups[i].members_n > usual->members_n ? &releases->groups[i] : usual;
+    if (releases->n > 1)
+        hs_json_string(out, "usual_release", usual->word);
+}
+
 static void put_view(struct hs_buffer *out, const struct survey *s)
 {
     hs_json_open(out, NULL, '{');
     dashboard_put_cluster_keys(out, s->topo, s->source->about);
     hs_json_bool(out, "has_list", s->topo->has_list);
     put_totals(out, s);
+    put_usual_release(out, &s->source->about->report->census.releases);
     put_mentioned(out, s);
     if (s->query->service != NULL || s->chosen != HS_TOPO_NONE)
         put_reasons(out);

@@ -32,6 +32,11 @@ static inline int view_set_count(const struct view_set *s)
     return n;
 }
 
+/* ---- letters.c ---- */
+
+/* Whether the n bytes at a and at b differ at most in case. */
+bool letters_are_equal(const char *a, const char *b, size_t n);
+
 /* ---- search.c: the words of the filter in the instances' definitions ---- */
 
 /* A pass over a large fleet waits for memory, so it fetches this many elements ahead. */

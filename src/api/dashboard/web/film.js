@@ -71,14 +71,25 @@ function textOfSlots(slots) {
   return ranges.map(([first, last]) => first === last ? first : `${first}-${last}`).join();
 }
 
+let film = [];
+
+/* Adds a moment to the view, whose nodes it changes. */
+function advance(view, {at_ms, whole, view: rest, nodes}) {
+  const next = {...view, ...rest, taken_ms: at_ms, nodes: whole || !view ? new Map() : view.nodes};
+  for (const node of nodes)
+    next.nodes.set(node.id, {...node, state: stateOf(node)});
+  return next;
+}
+
+const filmAt = (atMs) => ({...film.filter((one, i) => i === 0 || one.at_ms <= atMs).reduce(advance, null), taken_ms: atMs, past: true});
+
 function playFilm(moments) {
   let view = null;
-  for (const {at_ms, whole, view: rest, nodes} of moments) {
-    const next = {...view, ...rest, taken_ms: at_ms, nodes: new Map(whole || !view ? [] : view.nodes)};
-    for (const node of nodes)
-      next.nodes.set(node.id, {...node, state: stateOf(node)});
+  film = moments;
+  for (const one of moments) {
+    const next = advance(view && {...view, nodes: new Map(view.nodes)}, one);
     if (view)
-      differences(view, next, at_ms).forEach(remember);
+      differences(view, next, one.at_ms).forEach(remember);
     view = next;
   }
   page.present = view;

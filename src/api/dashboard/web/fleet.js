@@ -10,7 +10,6 @@ const EAGER_TRIES = 20; // requests without a pause while the node searches
 
 const fleet = {asked: '', choice: '', first: null, takenMs: 0};
 
-/* A view of the past starts from the members that are down now. */
 function pageQuery() {
   const {node, at, group, service, tag, reason, q, sort, from, services_from} = page.state;
   const query = at === null ? {node, service, tag, reason, q, sort, from, services_from} : {node};
@@ -54,7 +53,7 @@ function rememberAll(reply) {
   if (recalled.length > 0) {
     const all = new Map([...recalled, ...past.events].map((event) => [event.seq, event]));
     past.events = [...all.values()].sort((a, b) => a.seq - b.seq);
-    past.events.forEach((event, i) => Object.assign(event, {order: past.told + i, before: event.before || 'well'}));
+    past.events.forEach((event, i) => Object.assign(event, {order: past.told + i}));
     past.told += all.size;
   }
   if (fleet.first !== null && fleet.first !== first)

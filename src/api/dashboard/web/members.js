@@ -1,8 +1,8 @@
 'use strict';
 /* The member table of a cluster without slots: the page of rows that the node has sent. */
-/* global addressWith, badge, byId, clientAddress, count, drawPager, el, endpointOf, hasGap, headings, isStale,
-   labelElements, link, many, nameOf, page, serviceAddress, show, tagElements, PAGE_ROWS */
-/* exported drawMembers */
+/* global addressWith, badge, byId, clientAddress, clock, count, drawPager, el, endpointOf, headings, isStale,
+   labelElements, link, many, nameOf, page, serviceAddress, show, tagElements, witnessWords, PAGE_ROWS */
+/* exported drawMembers, periodWords */
 
 const MEMBER_COLUMNS = [['Member', 'name'], ['State', 'state'], ['Address', 'address'], ['Zone', 'zone'], ['Instances', 'services'], ['Tags', 'tags']];
 const MEMBER_TONES = {failed: 'bad', suspected: 'warn', unstable: 'warn', ok: 'good'};
@@ -27,32 +27,31 @@ function instanceElements({id, shown = [], instances = 0, unused, status}) {
     `${count(more)}\u00a0more${status === 'ok' && hidden > 0 ? `, ${count(hidden)} not passing` : ''}`)];
 }
 
-/* The release is worth its room only while the releases differ. */
-function noteElements({status, drained, problems = [], release}) {
-  const isMixed = page.present.health?.problems.some(({code}) => code === 'releases-differ');
-  return [...drained === undefined ? [] : ['drained'], ...status === 'ok' ? problems : [], ...isMixed && release ? [release] : []]
-    .map((note) => el('p', {class: 'note'}, note));
+/* The node names a usual release only while the releases differ. */
+function noteElements({status, drained, problems = [], release, from_ms: fromMs, until_ms: untilMs}) {
+  const isOdd = release && page.present.usual_release && release !== page.present.usual_release;
+  if (fromMs)
+    return el('p', {class: 'soft'}, periodWords(fromMs, untilMs));
+  return [...drained === undefined ? [] : [drained ? `drained: ${drained}` : 'drained'], ...status === 'ok' ? problems : [], ...isOdd ? [release] : []]
+    .map((note) => el('p', {class: 'note', title: note}, note));
 }
+
+const periodWords = (fromMs, untilMs) => untilMs ? `from ${clock(fromMs)} until ${clock(untilMs)}` : `since ${clock(fromMs)}`;
 
 function memberRow(node) {
   const status = node.status === 'ok' && isStale() ? 'unknown'
     : node.status === 'ok' && node.restarting ? 'restarting' : node.status || node.state;
   return el('tr', {class: node.id === page.state.node ? 'chosen' : null},
     el('th', {scope: 'row'}, link(node.id, nameOf(node))), el('td', {}, badge(MEMBER_TONES[status] || 'plain', status), noteElements(node)),
-    el('td', {}, clientAddress(node.address)), el('td', {class: 'soft zone'}, node.zone),
+    el('td', {}, el('p', {class: 'address'}, clientAddress(node.address))), el('td', {class: 'soft'}, node.zone && el('p', {class: 'zone'}, node.zone)),
     el('td', {}, instanceElements(node)), el('td', {}, tagElements(node)));
 }
 
-/* The events tell only which members were down. */
 function drawPastMembers(view) {
-  const down = [...view.nodes.values()].filter(({state}) => state !== 'well' && !view.isUncertain), {failed, suspected, unstable} = view.totals;
-  const isPartial = hasGap(view.taken_ms, Infinity) || failed + suspected + unstable > PAGE_ROWS;
-  show(byId('member-count'), ...view.isUncertain ? ['This member has no record from before its last start.']
-    : [`${many(down.length, 'member')} ${down.length === 1 ? 'was' : 'were'} down.`,
-      isPartial && ' The list may be incomplete, because this page has not read every event.']);
+  show(byId('member-count'), witnessWords(view)[1]);
   byId('pager').hidden = true;
   show(byId('member-head'), ...headings(MEMBER_COLUMNS.slice(0, 4).map(([heading]) => [heading])));
-  return down.slice(0, PAGE_ROWS).map(({id, name, hostname, address, zone, state}) => ({id, name, hostname, address, zone, state}));
+  return view.moment.down.map(({id}) => view.nodes.get(id));
 }
 
 function drawPresentMembers(view) {

@@ -3,7 +3,7 @@
  * can be sent to somebody, and "back" goes back. */
 
 const asOpened = {node: null, at: null, show: 'main', group: '', service: '', tag: '', reason: '', q: '', sort: 'state', from: 0, services_from: 0};
-const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false, drawnAt: 0, timer: 0, opensPanel: false};
+const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false, drawnAt: 0, timer: 0, opensPanel: false, activated: null};
 const DRAW_GAP_MS = 250; // between two drawings that the user did not cause
 const SORTS = /^-?(state|name|address|zone|services|tags|id)$/;
 
@@ -26,7 +26,7 @@ function readAddress() {
   const before = page.state, position = (key) => /^\d{1,9}$/.test(words.get(key)) ? +words.get(key) : 0;
   page.state = {
     node: words.get('node'),
-    at: /^\d+$/.test(words.get('at')) ? +words.get('at') : null,
+    at: /^\d+$/.test(words.get('at')) ? Math.min(+words.get('at'), LATEST_MS) : null,
     show: shownKinds[words.get('show')] ? words.get('show') : asOpened.show,
     group: /^(zone|host|none|tag:.+)$/.test(words.get('group')) ? words.get('group') : asOpened.group,
     service: words.get('service') || '',
@@ -46,6 +46,7 @@ function readAddress() {
     draw();
   if (page.state.node !== before.node)
     askDetail();
+  askMoment();
 }
 
 /* inPlace: "back" is not to stop at every step of a drag. */
@@ -78,8 +79,8 @@ function drawSoon() {
 
 function drawAll() {
   const {state, present} = page, atMs = state.at ?? Infinity;
-  const view = state.at === null ? present : viewAt(present, state.at);
-  const main = view.instances && !view.past ? 'instances' : isPaged(view) ? 'members' : 'shards';
+  const view = state.at === null ? present : page.isFilm ? filmAt(state.at) : momentView(present, state.at);
+  const main = view.instances ? 'instances' : view.moment || isPaged(view) ? 'members' : 'shards';
   const heirs = heirsAt(state.at), shards = main === 'shards' ? shardsOf(view, heirs) : [];
   const focused = document.activeElement.closest('tbody a.who')?.dataset.node;
   page.drawnAt = performance.now();
@@ -103,6 +104,7 @@ function drawAll() {
   drawStory(node, shards, atMs, page.entries);
   offerTags(view, group);
   keepFocus(focused);
+  rescueFocus(main);
   byId('group').value = group;
   byId('group').options[0].disabled = !hasZones;
   byId('show').value = state.show;
@@ -125,6 +127,17 @@ function keepFocus(member) {
   } else if (member && document.activeElement.dataset.node !== member) {
     rowLinkOf(member)?.focus({preventScroll: true});
   }
+}
+
+const canHaveFocus = (element) => element.getClientRects().length > 0 && getComputedStyle(element).visibility === 'visible' &&
+  !element.matches(':disabled, a:not([href])');
+
+/* A link or a button may vanish by its own effect. The focus then moves to what it has led to. */
+function rescueFocus(main) {
+  const {activated} = page, focused = document.activeElement;
+  if (!activated || (focused !== document.body && canHaveFocus(focused)))
+    return;
+  (canHaveFocus(activated) ? activated : byId(activated.closest('#time') ? 'moment' : main)).focus({preventScroll: true});
 }
 
 const isNarrow = () => matchMedia('(max-width: 900px)').matches;
@@ -205,6 +218,7 @@ function onKey(event) {
 
 function onClick(event) {
   const button = event.target.closest('button');
+  page.activated = event.detail === 0 ? event.target.closest('a, button') : null; // by a key
   page.opensPanel = Boolean(event.target.closest('tbody a.who'));
   if (!button)
     return;
@@ -238,14 +252,14 @@ function start() {
   });
   document.addEventListener('keydown', onKey);
   document.addEventListener('click', onClick);
+  document.addEventListener('pointerdown', () => { page.activated = null; });
   addEventListener('resize', draw);
   addEventListener('popstate', readAddress);
   addEventListener('hashchange', readAddress);
-  const film = byId('film');
-  page.isFilm = Boolean(film);
+  page.isFilm = Boolean(byId('film'));
   readAddress();
-  if (film)
-    playFilm(JSON.parse(film.textContent));
+  if (page.isFilm)
+    playFilm(JSON.parse(byId('film').textContent));
   else
     startSource();
 }

@@ -55,8 +55,18 @@ function headingOf(node) {
   const resting = (node.services || []).filter((one) => one.in_maintenance).length;
   const note = node.state !== 'well' || isStale() ? '' : failing > 0 ? `${many(failing, 'service')} failing`
     : resting > 0 ? `${many(resting, 'service')} in maintenance`
-    : node.services?.some(({state}) => state === 'drained') ? 'drained' : '';
+    : node.drained !== undefined || node.services?.some(({state}) => state === 'drained') ? 'drained' : '';
   return el('p', {class: `pill ${note ? 'unused' : stateWord(node)}`}, note ? `up, but ${note}` : stateWord(node));
+}
+
+/* A node that was not down may have been up, or no member at all. */
+function pastPanel(view, node) {
+  const {witnessed, hasChosen} = view.moment, id = page.state.node, known = node || page.present.nodes.get(id);
+  const title = el('h2', {id: 'panel-title'}, known ? nameOf(known) : past.names.get(id) || id.slice(0, 8));
+  if (node)
+    return [headingOf(node), title, el('p', {class: 'why'}, `It had this state ${periodWords(node.from_ms, node.until_ms)}.`),
+      rows([['Address', node.address], ...node.zone ? [['Zone', node.zone]] : [], ['ID', el('span', {class: 'copies'}, copyable(id, 'the ID'))]])];
+  return [title, el('p', {class: 'why'}, !hasChosen ? 'Loading' : witnessed ? `It was not seen down at ${clock(view.taken_ms)}.` : 'Its state at that time is unknown.')];
 }
 
 function drawPanel(view, shards, node) {
@@ -65,7 +75,11 @@ function drawPanel(view, shards, node) {
   if (panel.hidden)
     return;
   const close = el('button', {type: 'button', class: 'close', 'aria-label': 'Close', title: 'Close (Esc)'}, '\u00d7');
-  if (isPaged(view) && !view.past && view.asked.node !== page.state.node) {
+  if (view.moment) {
+    show(panel, close, ...pastPanel(view, node));
+    return;
+  }
+  if (isPaged(view) && view.asked.node !== page.state.node) {
     show(panel, close, el('h2', {id: 'panel-title'}, node ? nameOf(node) : 'Loading'));
     return;
   }
@@ -93,7 +107,7 @@ function drawPanel(view, shards, node) {
       ...node.hostname ? [['Host name', node.hostname]] : [],
       ...node.zone ? [['Zone', node.zone]] : [],
       ...node.release && !view.past ? [['Release', node.release]] : [],
-      ...node.drained && !view.past ? [['Drained for', node.drained]] : [],
+      ...node.drained === undefined ? [] : [['Drained for', node.drained || (node.services?.length ? 'no stated reason' : 'not known: a reason travels only with instances')]],
       ...node.problems?.length && !view.past ? [['Own problems', node.problems.join(', ')]] : [],
       ...isFleet(view) ? [] : [['Epoch', `${node.epoch}`]],
       ...view.past || (isFleet(view) && !node.link?.to_up_ms && !node.link?.from_up_ms) ? [] : linkRows(node),

@@ -59,6 +59,7 @@ async function askCluster() {
     source.gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MS, PACE * (performance.now() - begun)));
     if (source.lostAt === lostAt) // a reply does not disprove a loss that followed its request
       found();
+    askMoment();
     if (isPaged(page.present)) {
       stopListening();
       if (!hasMoved()) // otherwise the drawing would only delay the view that the user waits for

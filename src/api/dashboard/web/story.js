@@ -53,7 +53,7 @@ function decisionStep({change, fail, first}, node, atMs) {
     : node?.accusers ? several(node.accusers.map((a) => a.node), node.reports) : [];
   if (reporters.length || fail)
     return chainStep('plain', reporters.length ? reporters : ['A majority of the masters'], 'reported the failure', fail && clock(fail.at_ms));
-  return chainStep('plain', ['CLUSTER FAILOVER'], 'was sent to a replica');
+  return chainStep('plain', ['Cause unknown'], 'this node did not see who decided');
 }
 
 function drawLast(view, atMs) {
@@ -63,15 +63,18 @@ function drawLast(view, atMs) {
     return;
   const {change, fail, first} = found, node = view.nodes.get(change.old);
   const together = past.events.filter((e) => e.event === '+switch-master' && e.at_ms <= atMs && e.at_ms > change.at_ms - 30000).length;
-  const isPlanned = change.no_master_ms === '0' || (!fail && !first && !outageOf(change));
   const oldMaster = [link(change.old, node ? nameOf(node) : clientAddress(change.old_address))];
+  const isPlanned = past.events.some((e) => e.event === '+guard-switchover' && e.result === 'ok' && e.node === change.old &&
+    Math.abs(e.at_ms - change.at_ms) < 10000);
+  const hasFailed = !isPlanned && Boolean(fail || first || outageOf(change));
+  const isAfterStart = change.old === page.present.self?.id && Math.abs(change.at_ms - startOf(page.present)) < STARTUP_MS;
   const cause = guardsOf(change, atMs)?.isRevoked === false ? 'crashed' : fail ? 'failed' : 'stopped answering';
-  byId('last-kind').textContent = isPlanned ? 'Last switchover' : 'Last failover';
+  byId('last-kind').textContent = isPlanned ? 'Last switchover' : hasFailed ? 'Last failover' : 'Last change of master';
   byId('last-more').textContent = together > 1 ? `of ${count(together)} in 30 s` : '';
   show(byId('last-story'), el('ol', {class: 'chain'},
-    isPlanned ? chainStep('calm', oldMaster, 'handed over', clock(change.at_ms))
-      : chainStep('bad', oldMaster, cause, clock((first || fail || change).at_ms)),
-    isPlanned ? chainStep('plain', ['Planned switchover'], 'the old master was still running') : decisionStep(found, node, atMs),
+    hasFailed ? chainStep('bad', oldMaster, cause, clock((first || fail || change).at_ms))
+      : chainStep('calm', oldMaster, isPlanned ? 'handed over' : isAfterStart ? 'restarted, and lost its slots' : 'lost its slots', clock(change.at_ms)),
+    isPlanned ? chainStep('plain', ['Planned switchover'], "at an operator's request") : decisionStep(found, node, atMs),
     chainStep('new', [link(change.new, change.name || clientAddress(change.new_address))],
       `took its ${many(+change.slots, 'slot')}`, outageOf(change) || clock(change.at_ms))));
 }

@@ -4,9 +4,9 @@
  * A failover takes a second and the next one may be days away, so the longer nothing happens the
  * less room that takes: a pause has the width of its logarithm. */
 
-const POINTS_MAX = 2000, STRIP = 10000; // events on it, and its width in steps
+const POINTS_MAX = 2000, STRIP = 10000, KEY_STEPS = 200; // events on it, its width in steps, and an arrow key's steps
 
-const strip = {points: [], key: ''};
+const strip = {points: [], key: '', dragged: null};
 
 function eventsOnStrip() {
   const events = [];
@@ -42,7 +42,7 @@ function along(value, from, to) {
 }
 
 function drawStrip(view, atMs) {
-  const {events} = past, moment = byId('moment');
+  const {events} = past, slider = byId('moment');
   const nowMs = Math.max(page.present.taken_ms, events.at(-1)?.at_ms ?? 0) + 1;
   const key = `${past.told} ${atMs === null && Math.floor(nowMs / 1000)}`;
   if (strip.key !== key) {
@@ -51,12 +51,12 @@ function drawStrip(view, atMs) {
     drawMarks();
     show(byId('ticks'), ...[0, 1, 2, 3, 4].map((i) => el('time', {}, clock(along(STRIP * i / 4, 1, 0)))));
   }
-  moment.min = 0;
-  moment.max = STRIP;
-  if (document.activeElement !== moment || atMs === null)
-    moment.value = atMs === null ? STRIP : along(atMs, 0, 1);
-  const text = atMs === null ? 'now' : clock(atMs);
-  moment.setAttribute('aria-valuetext', text);
+  slider.min = 0;
+  slider.max = STRIP;
+  if (atMs !== strip.dragged || atMs === null)
+    slider.value = atMs === null ? STRIP : along(atMs, 0, 1);
+  const text = atMs === null ? 'now' : view.moment?.future ? 'the future' : clock(atMs);
+  slider.setAttribute('aria-valuetext', text);
   byId('moment-text').textContent = text;
   byId('now').hidden = atMs === null;
   byId('step-on').disabled = atMs === null;
@@ -88,10 +88,18 @@ function step(direction) {
 }
 
 function listenToTime() {
-  const moment = byId('moment');
-  moment.addEventListener('input', () => {
-    const at = +moment.value >= STRIP ? null : Math.round(along(+moment.value, 1, 0));
-    go({at}, true);
+  const slider = byId('moment'), slide = () => {
+    strip.dragged = +slider.value >= STRIP ? null : Math.round(along(+slider.value, 1, 0));
+    go({at: strip.dragged}, true);
+  };
+  slider.addEventListener('input', slide);
+  slider.addEventListener('keydown', (event) => {
+    const direction = {ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1}[event.key];
+    if (!direction || event.altKey || event.metaKey)
+      return;
+    event.preventDefault();
+    slider.stepUp(direction * KEY_STEPS);
+    slide();
   });
   byId('step-back').addEventListener('click', () => step(-1));
   byId('step-on').addEventListener('click', () => step(1));

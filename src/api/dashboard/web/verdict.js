@@ -18,13 +18,13 @@ function staleVerdict(view) {
     ambiguous: 'The seeds belong to different clusters'}[view.monitor?.state] || 'The view of the cluster is stale'];
 }
 
-/* There is no report for the past. The events only tell which nodes were down. */
+/* There is no report for the past. */
 function recollection(view) {
+  if (view.moment)
+    return ['unknown', witnessWords(view)[0]];
   const down = [...view.nodes.values()].filter((node) => node.state !== 'well');
   const slots = down.reduce((sum, node) => sum + node.slots, 0);
   const noun = isFleet(view) ? 'member' : 'node';
-  if (view.isUncertain)
-    return ['unknown', `This page cannot know which ${noun}s were down`];
   return ['unknown', down.length === 0 ? `No ${noun} was known to be down`
     : `${many(down.length, noun)}${slots ? ` with ${many(slots, 'slot')}` : ''} ${down.length === 1 ? 'was' : 'were'} down`];
 }
@@ -62,32 +62,33 @@ function verdictOf(view) {
   return [tone, tone === 'bad' ? capital(summary) : 'All slots are served'];
 }
 
-/* A paged view of the past knows only the nodes that were down. */
 function totalsOf(view, nodes) {
-  if (isPaged(view) && !view.past)
+  if (view.moment)
+    return {all: null, ...view.moment.witnessed};
+  if (isPaged(view))
     return {...view.totals, all: view.totals.ok + view.totals.failed + view.totals.suspected + view.totals.unstable};
   const countOf = (state) => nodes.filter((node) => node.state === state).length;
-  return {all: isPaged(view) ? null : nodes.length, failed: countOf('failed'), suspected: countOf('suspected')};
+  return {all: nodes.length, failed: countOf('failed'), suspected: countOf('suspected')};
 }
 
 function drawVerdict(view, shards) {
   const nodes = [...view.nodes.values()], {all, failed, suspected, unstable, services, instances} = totalsOf(view, nodes);
-  const guards = view.monitor ? view.guards?.known : nodes.filter((node) => node.guard).length;
+  const guards = view.moment ? 0 : view.monitor ? view.guards?.known : nodes.filter((node) => node.guard).length;
   const [tone, text] = verdictOf(view), slotted = shards.filter((shard) => shard.master.slots > 0).length;
   const self = view.self || nodes.find((node) => node.flags.includes('myself'));
   const name = page.present.cluster_name;
   byId('verdict').className = tone;
-  byId('verdict-text').textContent = view.past ? `${text} at ${clock(view.taken_ms)}` : text;
+  byId('verdict-text').textContent = view.past && !view.moment ? `${text} at ${clock(view.taken_ms)}` : text;
   byId('shards-title').textContent = hasShards(view) ? 'Shards' : 'Members';
   byId('version').textContent = view.self?.version || '';
   document.body.classList.toggle('stale', isStale() || source.isOld);
   show(byId('figures'), ...[
     ...all === null ? [] : [[count(all), (isFleet(view) ? 'member' : 'node') + (all === 1 ? '' : 's'), '']],
     ...services ? [[count(instances), instances === 1 ? 'instance' : 'instances', '']] : [],
-    ...hasShards(view) && !isPaged(view) ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
+    ...hasShards(view) && !isPaged(view) && !view.moment ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
-    ...isStale() || view.isUncertain ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
+    ...isStale() || failed === undefined ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
     ...unstable && !isStale() ? [[count(unstable), 'unstable', 'warn']] : [],
   ].map(([n, word, mark]) => el('li', {class: toleratesLosses(view) ? null : mark || null}, el('b', {}, n), ` ${word}`)),
   self && el('li', {class: 'self'}, ...name ? [el('b', {id: 'cluster-name'}, name), ', '] : [], ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));

@@ -111,7 +111,7 @@ const sentences = {
   '-agent-fenced': (e) => ['failures', 'good', [`Port ${e.port} is open to clients again`], []],
   '+agent-rules-lost': (e) => ['failures', 'warn', [`The nftables table ${e.table} was changed or removed`], []],
   '-agent-rules-lost': (e) => ['failures', 'good', [`The nftables table ${e.table} is restored`], []],
-  '+guard-empty': (e) => ['failures', 'bad', [who(e), ' restarted without its data'], ['a replica still has the data']],
+  '+guard-empty': (e) => ['failures', 'bad', [who(e), ' restarted, and may lack data'], ['a replica may have more']],
   '+guard-told': (e) => ['failures', 'new', [e.how === 'observe' ? 'Would promote ' : 'Promoting ', replica(e)],
     ['to replace ', who(e), `; ${many(+e.guards, 'guard')} agreed`, toldHow[e.how] ? `; ${toldHow[e.how]}` : '']],
   '+guard-replaced': (e) => ['failures', 'new', [replica(e), ' has replaced ', who(e)], []],
@@ -155,7 +155,7 @@ function sentence(e) {
     const [about, , title] = sentences[begun](e);
     return [about, 'good', ['Resolved: ', ...title], e.lasted_ms ? [`it lasted ${span(+e.lasted_ms)}`] : []];
   }
-  const known = ['event', 'at_ms', 'order', 'seq', 'before', 'isStartup', 'node', 'name', 'address', 'role'];
+  const known = ['event', 'at_ms', 'order', 'seq', 'isStartup', 'node', 'name', 'address', 'role'];
   const rest = Object.entries(e).filter(([key]) => !known.includes(key)).map(([key, value]) => `${key} ${value}`);
   return ['failures', 'plain', [e.event, ...e.node ? [' ', who(e)] : []], [rest.join(', ')]];
 }
