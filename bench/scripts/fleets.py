@@ -2,24 +2,20 @@
 """Measures fleets in alternating rounds, and rewrites a table of the manual.
 
     fleets.py sizes [PEERS...]   one member among emulated members (1000 16000)
-    fleets.py news [MEMBERS]     the time until a change is everywhere (200)
     fleets.py changes [MEMBERS]  the cost of a change beside Consul and Serf (54); needs both
     fleets.py serf [MEMBERS]     real members beside Serf agents (100); needs serf and nftables
-    fleets.py asks [MEMBERS]     HEARSAY ASK beside Serf's queries (100); needs serf
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); `tools/dev bench all` fetches NATS
     fleets.py thousand [MEMBERS]   real members join, rest and lose hosts (1000); needs nftables
     fleets.py hop [MEMBERS]      single small broadcasts beside Valkey with TLS (30)
     fleets.py paced [MEMBERS]    single messages at rising rates, beside NATS and Valkey (8)
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
-    fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
     fleets.py subscribers [CLIENTS...]   one node's subscribers, beside Valkey (1000 9000)
     fleets.py restart [PEERS]    the pause in the answers of a member that restarts (5000)
     fleets.py dns                DNS answers beside gdnsd; needs gdnsd, dnsperf and bind9-dnsutils
 
-Every fleet with several members has a key. `publisher` uses a cluster with slots, without
-encryption. Valkey comes from `tools/dev peers`, and the other programs are Debian packages. Each
-cell has the median and the range of the rounds. A ratio divides the first by the second column,
-round by round.
+Every fleet with several members has a key. Valkey comes from `tools/dev peers`, and the other
+programs are Debian packages. Each cell has the median and the range of the rounds. A ratio divides
+the first by the second column, round by round.
 """
 import argparse
 import pathlib
@@ -27,14 +23,11 @@ import resource
 import subprocess
 import sys
 
-import fleet_asks
 import fleet_changes
 import fleet_dns
 import fleet_hop
 import fleet_nats
-import fleet_news
 import fleet_paced
-import fleet_publisher
 import fleet_relay
 import fleet_restart
 import fleet_serf
@@ -45,12 +38,11 @@ import published
 from bench_runs import BUILD, NATS, VALKEY, Failure
 from crowd import Failed, enter_namespaces
 
-VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
+VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
-         "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
+         "relay": (fleet_relay.measure, [5000]),
          "paced": (fleet_paced.measure, [8]), "changes": (fleet_changes.measure, [54]),
          "subscribers": (fleet_subscribers.measure, [1000, 9000]),
-         "publisher": (fleet_publisher.measure, [1000, 5000]),
          "restart": (fleet_restart.measure, [5000]), "thousand": (fleet_thousand.measure, [1000]),
          "dns": (fleet_dns.measure, [1]), "hop": (fleet_hop.measure, [30])}
 

@@ -33,16 +33,15 @@ def script(minutes: int, name: str, *words: object) -> Table:
 
 TABLES = {
     **{name: script(minutes, "fleets.py", name) for name, minutes in (
-        ("dns", 1), ("restart", 1), ("relay", 4), ("publisher", 2), ("nats", 2), ("hop", 3),
-        ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6), ("paced", 5), ("subscribers", 2),
+        ("dns", 1), ("restart", 1), ("relay", 4), ("nats", 2), ("hop", 3),
+        ("sizes", 6), ("serf", 6), ("paced", 5), ("subscribers", 2),
         ("changes", 7))},
     "thousand": script(4, "fleets.py", "thousand", "--rounds", 1),
     "scaling": script(6, "scaling.py"),
     "backends": script(4, "backends.py"),
     "servers": script(19, "bench.py", "report"),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (
-        ("agents", 1), ("guards", 9), ("consul", 9), ("crowd", 8))},
-    "simulated-zone": script(10, "lost_zone.py", 5000),
+        ("agents", 1), ("guards", 9), ("consul", 9))},
     "simulated-clusters": script(3, "scale.py", "sim", 100, 300, 1000),
     "simulated-fleets": script(4, "simulated.py", 100, 500, 2000),
     "simulated-publishers": script(10, "publishers.py", 100, 500, 5000),

@@ -2,7 +2,6 @@
 """Repeats a program that prints its figures, and rewrites a table of the manual from the output.
 
     transcribe.py consul   tests/consul/benchmark.py and watch_benchmark.py; needs consul on PATH
-    transcribe.py crowd    bench/scripts/crowd.py
     transcribe.py guards   tests/guard/figures.py, with Redis and Valkey
     transcribe.py agents   tests/hosts/figures.py, with Redis and Valkey
 """
@@ -17,7 +16,7 @@ import sys
 import typing
 
 import published
-from bench_runs import HEARSAYD, ROOT, VALKEY, Failure, Figures, peer_server, version_of
+from bench_runs import ROOT, VALKEY, Failure, Figures, peer_server, version_of
 from bench_table import spread, table
 from rounds import alternate, count_of
 
@@ -34,15 +33,6 @@ CONSUL_ROWS = {
     "Changing catalog: CPU of all processes, with watchers, ms/s": "watched_cpu_ms_per_s",
     "The same without watchers, ms/s": "unwatched_cpu_ms_per_s",
     "The difference, which the watchers cost, ms/s": "watchers_cpu_ms_per_s"}
-CROWD_ROWS = {
-    "All nodes know all members and slots, s": "formed, on every node:",
-    "Sockets per idle node": "TCP sockets per member:",
-    "Private memory per idle node, MB": "memory per member:",
-    "CPU per idle node, ms/s": "CPU per member:",
-    "Traffic per idle node, kB/s": "traffic per member:",
-    "All killed masters are FAIL, s": "FAIL after:",
-    "Every shard has a master again, s": "has a master after:",
-    "Living nodes marked FAIL": "living nodes marked FAIL:"}
 
 
 def output(program: str, *words: str, **variables: str) -> str:
@@ -76,14 +66,6 @@ def consul(options: argparse.Namespace) -> str:
                   for title, key in CONSUL_ROWS.items()))
 
 
-def crowd(options: argparse.Namespace) -> str:
-    def run() -> Figures:
-        text = output("bench/scripts/crowd.py", str(options.nodes), "--hearsayd", HEARSAYD.program)
-        return {title: number_after(label, text) for title, label in CROWD_ROWS.items()}
-
-    return alternate({f"{options.nodes:,} processes": run}, options.rounds)
-
-
 def guards(server: str) -> Figures:
     def run(figure: str, runs: int, **variables: str) -> str:
         return output("tests/guard/figures.py", figure, HS_REDIS_SERVER=server, HS_RUNS=str(runs),
@@ -114,7 +96,7 @@ def for_servers(run: typing.Callable[[str], Figures], options: argparse.Namespac
 
 
 TABLES: dict[str, typing.Callable[[argparse.Namespace], str]] = {
-    "consul": consul, "crowd": crowd, "guards": functools.partial(for_servers, guards),
+    "consul": consul, "guards": functools.partial(for_servers, guards),
     "agents": functools.partial(for_servers, agents)}
 
 
@@ -123,7 +105,6 @@ def main() -> None:
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("table", choices=TABLES)
     p.add_argument("--rounds", type=int, default=3)
-    p.add_argument("--nodes", type=int, default=1000, help="the size of the crowd (1000)")
     p.add_argument("--peer", action="append", metavar="PROGRAM", help="a server for guards or "
                    "agents (default: redis-server, and Valkey 9.1 in peers/)")
     p.add_argument("--page", type=pathlib.Path, default=published.MEASUREMENTS)

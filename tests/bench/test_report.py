@@ -123,10 +123,7 @@ class Program(unittest.TestCase):
     def test_every_measurement_of_fleets_fills_its_table(self):
         for verb, sizes, row, cells_n, *programs in (
                 ("sizes", ("100", "200"), "During a listing: slowest heartbeat, ms", 3),
-                ("news", ("12",), "Five joins a second: slowest, s", 1),
                 ("relay", ("20",), "Flood of 100 B: messages per second", 1),
-                ("publisher", ("70", "--valkey", "redis-server"),
-                 "Messages of 1,000 B per second, 70 emulated peers", 2),
                 ("subscribers", ("20", "--valkey", "redis-server"),
                  "Deliveries per second, 20 subscribers", 3),
                 ("hop", ("12", "--valkey", "redis-server"), "p50 time to reach all nodes, ms", 3),
@@ -134,7 +131,6 @@ class Program(unittest.TestCase):
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
                 ("changes", ("12",), "CPU per change and member at 50 per second, µs", 4, "serf",
                  "consul"),
-                ("asks", ("12",), "Median ask, ms", 3, "serf", "nft"),
                 ("thousand", ("12",), "Living members marked FAIL", 1, "nft"),
                 ("nats", ("12", "--nats", "/usr/sbin/nats-server"), "Messages per second", 3,
                  "/usr/sbin/nats-server"),
@@ -150,12 +146,6 @@ class Program(unittest.TestCase):
                 self.assertRegex(self.page.read_text(),
                                  rf"(?s)\Abefore\n.*\| {row}{cells} \|.*\nafter\n\Z")
 
-    def test_the_output_of_a_crowd_becomes_a_table(self):
-        self.page.write_text("<!-- crowd -->old<!-- end crowd -->\n")
-        subprocess.run([sys.executable, ROOT / "bench/scripts/transcribe.py", "crowd", "--nodes",
-                        "12", "--rounds", "1", "--page", self.page], check=True, timeout=200)
-        self.assertRegex(self.page.read_text(), r"\| Every shard has a master again, s \| [1-9]")
-
     def test_simulated_fleets_have_a_column_for_each_size(self):
         self.page.write_text("<!-- simulated-fleets -->old<!-- end simulated-fleets -->\n")
         subprocess.run([sys.executable, ROOT / "bench/scripts/simulated.py", "30", "60",
@@ -170,12 +160,6 @@ class Program(unittest.TestCase):
                         "--page", self.page], check=True, timeout=200)
         self.assertRegex(self.page.read_text(), r"\| 30 \| 15 \| first \| [2-9]\.\d \|")
         self.assertRegex(self.page.read_text(), r"\| 30 \| 30 \| later \| 1\.\d \| 0\.\d+ \|")
-
-    def test_a_simulated_fleet_loses_a_zone(self):
-        self.page.write_text("<!-- simulated-zone -->old<!-- end simulated-zone -->\n")
-        subprocess.run([sys.executable, ROOT / "bench/scripts/lost_zone.py", "30",
-                        "--page", self.page], check=True, timeout=200)
-        self.assertRegex(self.page.read_text(), r"knows of the loss, s \| [3-9]\.\d \|")
 
     def test_the_simulated_reach_has_a_column_for_each_size(self):
         self.page.write_text("<!-- simulated-reach -->old<!-- end simulated-reach -->\n")

@@ -94,12 +94,6 @@ verb_bench() {
         bench_page "$@"
         return
         ;;
-    page)
-        need_test
-        verb_build
-        python3 bench/scripts/page.py "${@:2}"
-        return
-        ;;
     wide)
         need_to_try
         build_to_try
@@ -120,7 +114,7 @@ verb_bench() {
     for name in "$@"; do
         [[ " wire core ring framer " == *" $name "* ]] ||
             die "there is no benchmark '$name'; there are wire core ring framer compare" \
-                "all report grow scaling members page failover wide"
+                "all report grow scaling members failover wide"
     done
     need_test
     verb_build
