@@ -2,6 +2,7 @@
 # test: group=waiting load=20 jobs=nightly,asan,tsan-nightly
 """What a member's own clients see of a restart under systemd."""
 import contextlib
+import json
 import signal
 import socket
 import struct
@@ -50,12 +51,15 @@ class Store(ConsulCase):
             tcp.sendall(struct.pack(">H", len(QUERY)) + QUERY)
             client.sendall(b"HEARSAY SERVICES web\r\n")
             health = self.later(self.node.api.health, "web")
-            ready = self.later(get, f"http://{host(2)}:{HTTP_PORT}/readyz")
+            listed = self.later(get, f"http://{host(2)}:{HTTP_PORT}/api/services")
             self.node.start()
             self.assertEqual({result_of(udp.recv(512)) for _ in range(100)}, {(0, 2)})
             self.assertEqual(result_of(tcp.recv(512)[2:]), (0, 2))
             self.assertEqual(client.recv(4), b"*2\r\n")
-            self.assertEqual((len(health.result()), ready.result()[:2]), (1, "ok"))
+            self.assertEqual((len(health.result()), len(json.loads(listed.result()))), (1, 2))
+            # The ports open with the checkpoint's list, but readiness also needs a link.
+            self.wait(self.unit.is_ready)
+            self.assertEqual(get(f"http://{host(2)}:{HTTP_PORT}/readyz")[:2], "ok")
 
     def test_a_ttl_waits_for_its_queued_heartbeat_and_then_expires(self):
         self.node.api.register(Name="job", Port=80, Check={"TTL": "3s"})
