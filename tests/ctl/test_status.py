@@ -46,6 +46,8 @@ class Status(CtlCase):
         self.expect(ctl(port, "status"), 1, "degraded")
         self.expect(ctl(port, "why", victim.address), 1, "Marked failed")
         self.assertEqual(len(ctl(port, "events", "--last", 3).stdout.splitlines()), 3)
+        joins = ctl(port, "events", "+node", "--last", 2).stdout.splitlines()
+        self.assertEqual([line.split()[1] for line in joins], ["+node", "+node"])
 
     def test_a_redis_server_can_be_asked_directly(self):
         server = self.redis()

@@ -132,7 +132,7 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
 
 static void fetch(struct cluster *c, struct server *s, const char *const *words, size_t words_n)
 {
-    struct hs_reply reply = server_try_part(s, words, words_n);
+    struct hs_reply reply = server_try(s, words, words_n);
     if (reply_is_unknown_command(&reply)) {
         stock_fetch(c, s);
     } else {

@@ -102,9 +102,6 @@ void server_require_access(const struct server *s, const struct hs_reply *reply)
 void server_close(struct server *s);
 /* Returns error replies too, except those that deny access. */
 struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n);
-/* For a list: the words after the second select a part of it. A node that refuses them is asked
- * for the whole list, which has the same form. */
-struct hs_reply server_try_part(struct server *s, const char *const *words, size_t words_n);
 /* An error reply ends the program with EXIT_REFUSED. */
 struct hs_reply server_call(struct server *s, const char *const *words, size_t words_n);
 #define WORDS(...) \

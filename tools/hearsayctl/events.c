@@ -66,17 +66,31 @@ static void print_event(const struct event *e, bool is_fleet)
         say_end();
 }
 
-/* Prints the events after *seq and advances it. False if the journal no longer has them. */
-static bool print_since(struct server *s, const struct options *o, int64_t *seq, bool is_fleet)
+/* A busy node overwrites the journal's oldest events before the next request arrives. */
+enum { SEARCHED_MAX = 3500 };
+
+static int64_t count_wanted(const struct options *o, struct hs_reply changes, int64_t newest)
+{
+    int64_t n = 0;
+    for (struct event e; event_shift(&changes, &e) && e.seq <= newest;)
+        n += event_is_wanted(o, e.name);
+    return n;
+}
+
+/* Prints the events after *seq and advances it. Of those that preceded the command, it prints only
+ * the last ones. False if the journal no longer has them. */
+static bool print_since(struct server *s, const struct options *o, int64_t *seq,
+                        const struct cluster *self)
 {
     char since[24];
     snprintf(since, sizeof(since), "%" PRId64, *seq);
     struct hs_reply reply = server_call(s, WORDS("HEARSAY", "TOPOLOGY", "SINCE", since));
     struct hs_reply changes = reply_field(reply, "changes");
+    int64_t surplus_n = count_wanted(o, changes, self->events_newest) - o->last;
     *seq = reply_field(reply, "version").number;
     for (struct event e; event_shift(&changes, &e);) {
-        if (event_is_wanted(o, e.name))
-            print_event(&e, is_fleet);
+        if (event_is_wanted(o, e.name) && surplus_n-- <= 0)
+            print_event(&e, self->is_fleet);
         *seq = hs_max(*seq, e.seq);
     }
     return reply_field(reply, "full").number == 0;
@@ -91,11 +105,12 @@ enum exit_status run_events(const struct options *o)
         events_handle(o);
     server_open(&s, o, NULL, 0);
     cluster_parse(&self, &s, server_call(&s, WORDS("HEARSAY", "STATUS", "MYSELF")));
-    int64_t oldest = self.events_oldest, newest = self.events_newest;
-    int64_t seq = newest - o->last > oldest ? newest - o->last : oldest;
+    bool searches = o->args_n > 0 && o->last > 0;
+    int64_t read_n = searches ? hs_max(o->last, SEARCHED_MAX) : o->last;
+    int64_t seq = hs_max(self.events_newest - read_n, self.events_oldest);
     bool is_whole;
     for (;;) {
-        is_whole = print_since(&s, o, &seq, self.is_fleet);
+        is_whole = print_since(&s, o, &seq, &self);
         if (!is_whole)
             fputs("hearsayctl: some events were overwritten before they could be read\n", stderr);
         if (!o->follow || fflush(stdout) != 0)

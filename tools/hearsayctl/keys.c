@@ -321,7 +321,7 @@ static void print_table(const struct survey *s)
 static void fetch(struct survey *s, struct server *server, bool is_brief)
 {
     const char *const words[] = {"HEARSAY", "MEMBERS", "OTHERKEYS"};
-    s->members = server_try_part(server, words, is_brief ? 3 : 2);
+    s->members = server_try(server, words, is_brief ? 3 : 2);
     server_require_success(server, &s->members);
     if (s->members.type != HS_REPLY_ARRAY || s->members.number > UINT16_MAX)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server->address);

@@ -157,12 +157,6 @@ struct hs_reply server_try(struct server *s, const char *const *words, size_t wo
     return reply;
 }
 
-struct hs_reply server_try_part(struct server *s, const char *const *words, size_t words_n)
-{
-    struct hs_reply reply = server_try(s, words, words_n);
-    return reply.type == HS_REPLY_ERROR && words_n > 2 ? server_try(s, words, 2) : reply;
-}
-
 bool reply_is_unknown_command(const struct hs_reply *reply)
 {
     return reply->type == HS_REPLY_ERROR && (hs_reply_starts(reply, "ERR unknown command") ||
