@@ -88,6 +88,8 @@ static inline uint32_t hs_conf_share_of(struct hs_conf_share share, uint32_t mem
 
 enum { HS_DNS_BIND_MAX = 8 };
 
+enum hs_consul_kv { HS_CONSUL_KV_NO, HS_CONSUL_KV_EMPTY };
+
 enum hs_count_scope { HS_COUNT_LOCAL, HS_COUNT_FLEET };
 
 enum { HS_IGNORED_NAME_SIZE = 48 }; /* a longer name is cut */
@@ -168,10 +170,12 @@ struct hs_conf {
     uint32_t service_hold_s;
     bool service_prefer_zone;
     uint16_t dns_port; /* 0: no DNS server */
+    uint32_t dns_ttl_s;
     char dns_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)], dns_domain[128];
     uint16_t consul_port; /* 0: no Consul API */
     char consul_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)];
     bool consul_register, replace_on_reuse;
+    enum hs_consul_kv consul_kv;
     struct hs_ranges consul_register_from;
     char consul_token_file[HS_PATH_MAX], consul_service_dir[HS_PATH_MAX]; /* "" for none */
     /* guarding a cluster */
@@ -352,6 +356,13 @@ uint16_t hs_conf_port_unlike_seed(const struct hs_conf *c);
 
 /* Takes the next address from a list such as dns_bind. False at the end. */
 bool hs_conf_next_address(const char **list, char ip[HS_IP_LEN], bool *is_optional);
+static inline bool hs_conf_is_loopback(const char *ip)
+{
+    return strncmp(ip, "127.", strlen("127.")) == 0 || strcmp(ip, "::1") == 0;
+}
+
+/* Whether a port with such a list of addresses accepts connections to `ip`. */
+bool hs_conf_binds(const char *list, const char *ip);
 /* This node's address for services, until a peer reports the real address. */
 const char *hs_conf_lone_ip(const struct hs_conf *c);
 

@@ -15,15 +15,18 @@
 #include <stdatomic.h>
 
 enum {
-    HS_INSTANCES_MAX = 64,
+    HS_INSTANCES_MAX = 256,
+    HS_NARROW_INSTANCES_MAX = 64, /* see hs_definitions_are_narrow() */
     HS_INSTANCE_ID_SIZE = 256,
     HS_CHECK_ID_SIZE = HS_INSTANCE_ID_SIZE + 16, /* "service:ID:NUMBER" */
     HS_INSTANCE_LABELS_MAX = 4 << 10,            /* bytes of tags and metadata */
     HS_RESULT_DIGITS = 3,                        /* in the field "result=" */
     HS_GRPC_SERVICE_MAX = 255,
-    HS_MEMBER_LABELS_MAX = 32 << 10,
-    HS_DEFINITIONS_PUBLIC_MAX = 60 << 10, /* fits into one item of a mesh frame */
-    HS_DEFINITIONS_MAX = 96 << 10,        /* with the fields that say how to check */
+    HS_MEMBER_LABELS_MAX = 128 << 10,
+    HS_DEFINITIONS_PART_MAX = 60 << 10, /* fits into one item of a mesh frame */
+    HS_DEFINITIONS_PUBLIC_MAX = 4 * HS_DEFINITIONS_PART_MAX,
+    HS_NARROW_DEFINITIONS_MAX = 96 << 10,
+    HS_DEFINITIONS_MAX = 384 << 10, /* with the fields that say how to check */
 };
 
 /* ---- fields ---- */
@@ -49,7 +52,8 @@ bool hs_fields_shift(struct hs_fields *f, const char *prefix, struct hs_fields *
 bool hs_fields_find(struct hs_fields f, const char *prefix, const char *key, const char *value,
                     struct hs_fields *section);
 
-/* Empty if `n` is 0 and `is_full` is false. A field that does not fit sets `is_full`. */
+/* Empty if `n` is 0 and `is_full` is false. A field that does not fit sets `is_full`. The struct
+ * is too large for the main thread's stack, and only its used part should be touched. */
 struct hs_field_buffer {
     uint32_t n;
     bool is_full;
@@ -73,9 +77,9 @@ struct hs_definition {
     const char *name, *id;
     const char *address; /* "" for the member's address */
     uint16_t port, checks_n;
-    uint8_t first_check;        /* among the checks of the member */
+    unsigned first_check : 10;  /* among the checks of the member */
     bool is_in_maintenance : 1; /* the field "maintenance=" has the reason */
-    unsigned key_distance : 23; /* see hs_definition_key() */
+    unsigned key_distance : 21; /* see hs_definition_key() */
 };
 
 _Static_assert(sizeof(struct hs_definition) <= 48, "every member stores one for each instance");
@@ -101,7 +105,12 @@ const char *hs_definition_read(struct hs_fields f, struct hs_definition *d);
 const char *hs_definitions_check(struct hs_fields f);
 /* The same, and fails if a field did not fit. */
 const char *hs_definitions_check_buffer(const struct hs_field_buffer *b);
-/* Whether that error is about a limit which all instances of a member share. */
+/* Whether checked fields are within the limits of release 2.0.0, which are a quarter of today's. */
+bool hs_definitions_are_narrow(struct hs_fields f);
+#define HS_NODE_LIMIT "a node is limited to "
+#define HS_NARROW_LIMIT \
+    HS_NODE_LIMIT "64 instances, 128 Checks, 32 KiB of Tags and Meta and 60 KiB of definitions "
+/* Whether an error begins with HS_NODE_LIMIT: all instances of a member share such a limit. */
 bool hs_definitions_is_full(const char *why);
 /* The part of that check which covers the number and the IDs of the checks. */
 const char *hs_definitions_check_ids(struct hs_fields f);
@@ -143,6 +152,12 @@ struct hs_listing *hs_listing_create(struct hs_definitions *d, const uint16_t *r
 /* Makes *place refer to l, and drops the listing that it referred to. Either may be NULL. */
 void hs_listing_assign(struct hs_listing **place, struct hs_listing *l);
 void hs_listing_drop(struct hs_listing *l); /* NULL is allowed */
+
+/* The fields ca=, cert=, key= and server-name= for each of Consul's checks that lacks its own. */
+struct hs_check_tls {
+    size_t n;
+    char p[4096];
+};
 
 #define HS_DRAIN_FIELD "drain-reason=" /* in each announced instance, after its other fields */
 

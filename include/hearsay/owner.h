@@ -70,7 +70,7 @@ struct hs_request {
 const char *hs_owner_counter_name(uint32_t i);
 
 struct hs_owner_conf {
-    struct hs_conf conf;
+    const struct hs_conf *conf; /* is copied */
     struct hs_core_opts core;
     const struct hs_topo *boot;
     struct hs_checkpoint_reader checkpoint; /* of the previous process; may be empty */

@@ -20,6 +20,11 @@ struct hs_registry_conf {
     struct hs_wake *work;     /* posted for the worker; NULL if there is no worker */
     struct hs_wake *progress; /* posted when hs_registry_progress() has news; may be NULL */
     bool replaces_on_reuse;   /* service-replace-on-reuse */
+    /* Asked under the registry's lock before a change goes beyond hs_definitions_are_narrow(), or
+     * adds an instance to a node that `is_wide` already. Returns NULL, or a refusal that begins
+     * with HS_NARROW_LIMIT. A start is never refused. The callback may be NULL. */
+    const char *(*why_narrow)(void *ctx, bool is_wide);
+    void *ctx;
 };
 
 /* NULL: no memory. */
@@ -65,6 +70,17 @@ struct hs_registry_change hs_registry_remove(struct hs_registry *r, const char *
 /* Sets the result of a TTL check, and restarts its TTL. */
 struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *check_id,
                                              uint16_t result);
+
+/* Keeps the output of a check until its next output, or until it gets another target. */
+void hs_registry_set_output(struct hs_registry *r, const char *check_id, const struct hs_output *o);
+/* Returns `text`, which is empty for an unknown check. */
+const char *hs_registry_output(struct hs_registry *r, const char *check_id,
+                               char text[HS_OUTPUT_SIZE]);
+
+#define HS_REGISTRY_API "consul" /* the service and the ID under which a node announces its API */
+/* Announces that instance with this port, or with 0 withdraws it. It gives way to an instance with
+ * its ID, and to the node's limits. */
+void hs_registry_announce_api(struct hs_registry *r, uint16_t port);
 
 /* The IDs of two instances at one address and port. The check of `kept` had an outage just before
  * another instance registered there, so `kept` may lead to the wrong program. */
@@ -148,6 +164,8 @@ void hs_registry_set_member_checks(struct hs_registry *r, struct hs_listing *l);
 /* Call once this node's snapshot has the changes up to that number. */
 void hs_registry_set_shown(struct hs_registry *r, uint64_t number);
 
+/* hs_registry_set_output() for a probe, whose check may have got another target meanwhile. */
+void hs_registry_note_output(struct hs_registry *r, uint64_t target, const struct hs_output *o);
 /* Sets hs_beat.has_passed. */
 void hs_registry_note_pass(struct hs_registry *r, uint64_t target);
 /* Sets hs_beat.failing_at. */

@@ -13,10 +13,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Release 1.10.0 refuses a member's list that exceeds these limits. */
+/* Every release refuses a member's list that exceeds HS_SERVICES_SIZE. */
 enum {
     HS_SERVICES_MAX = 16,       /* in a plain list */
-    HS_CHECKS_MAX = 128,        /* in a summary */
+    HS_CHECKS_MAX = 512,        /* in a summary */
+    HS_NARROW_CHECKS_MAX = 128, /* in a summary that release 2.0.0 reads */
     HS_SERVICE_NAMES_MAX = 320, /* characters in all service names of one member */
     HS_SERVICE_NAME_SIZE = 64,  /* a DNS label and its NUL */
     HS_SERVICES_SIZE = HS_SERVICE_NAMES_MAX + HS_SERVICES_MAX * (sizeof(" 65535 999\n") - 1) + 1,
@@ -44,6 +45,7 @@ enum {
     HS_CHECK_NOT_SERVING = 17,
     HS_CHECK_NOT_GRPC = 18,
     HS_CHECK_GRPC_429 = 19,    /* gRPC takes that HTTP status for UNAVAILABLE, not for a warning */
+    HS_CHECK_UNNAMED = 20,     /* a failure for whose kind a summary has no room */
     HS_CHECK_STATUS_MIN = 100, /* a result in this range is an HTTP status other than 2xx */
     HS_CHECK_TOO_MANY_REQUESTS = 429,
     HS_CHECK_STATUS_MAX = 999,
@@ -102,6 +104,7 @@ struct hs_services_summary {
 };
 
 bool hs_services_read_summary(const char *text, struct hs_services_summary *s);
+/* Beyond HS_NARROW_CHECKS_MAX results, only eight kinds of critical failure keep their numbers. */
 void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_services_summary *s);
 /* On the bus, a summary follows a plain list, which only 1.10.0 fills. Returns the summary in those
  * `size` bytes, or else the list. NULL if either is malformed. */
@@ -109,8 +112,26 @@ const char *hs_services_from_wire(const char *p, size_t size);
 /* The same for bytes that hs_services_from_wire() has accepted. */
 const char *hs_services_in_wire(const char *p, size_t size);
 
+#define HS_NO_CHECK "this node has no check with that ID"
+
 enum { HS_CHECK_ERROR_SIZE = 32 };
 /* The result as a phrase for the user, or "" for a passed check. May use `buf`. */
 const char *hs_services_error(uint16_t result, char buf[HS_CHECK_ERROR_SIZE]);
+
+/* ---- the end of what a check has printed. It may hold secrets, so it stays on its member, and out
+ * of the log and the files. ---- */
+
+enum { HS_OUTPUT_MAX = 1024, HS_OUTPUT_SIZE = HS_OUTPUT_MAX + 1 };
+
+/* A ring of the last bytes. Empty if `n` is 0. */
+struct hs_output {
+    size_t n; /* all bytes so far */
+    char ring[HS_OUTPUT_MAX];
+};
+
+void hs_output_add(struct hs_output *o, const char *bytes, size_t n);
+/* Returns `text`, which has printable UTF-8, tabs and newlines, and '?' for each other byte. A
+ * carriage return before a newline is left out. */
+const char *hs_output_text(const struct hs_output *o, char text[HS_OUTPUT_SIZE]);
 
 #endif

@@ -8,7 +8,7 @@
 void hs_conf_defaults(struct hs_conf *c)
 {
     char why[128];
-    memset(c, 0, sizeof(*c));
+    memset(c, 0, offsetof(struct hs_conf, services.fields.p));
     for (uint32_t i = 0; i < conf_table_n; i++) {
         bool ok = conf_value_set(c, &conf_table[i], conf_table[i].initial, why, sizeof(why));
         HS_ASSERT(ok);

@@ -2,6 +2,7 @@
 #include "conf_int.h"
 
 #include <ctype.h>
+#include <netinet/in.h>
 
 bool conf_read_label(const char *p, size_t n, char out[HS_SERVICE_NAME_SIZE])
 {
@@ -37,6 +38,20 @@ bool hs_conf_next_address(const char **list, char ip[HS_IP_LEN], bool *is_option
         snprintf(ip, HS_IP_LEN, "%s", n == 1 ? "0.0.0.0" : "::");
     *list = p + n;
     return n > 0 || *is_optional;
+}
+
+bool hs_conf_binds(const char *list, const char *ip)
+{
+    char bound[HS_IP_LEN];
+    struct sockaddr_in6 wanted = {0};
+    uint32_t len = hs_socket_address(ip, 1, &wanted);
+    for (bool is_optional; len > 0 && hs_conf_next_address(&list, bound, &is_optional);) {
+        struct sockaddr_in6 a = {0};
+        if (hs_socket_address(bound, 1, &a) == len &&
+            (hs_address_is_wildcard(bound) || memcmp(&a, &wanted, len) == 0))
+            return true;
+    }
+    return false;
 }
 
 const char *conf_dns_bind(const char *text)

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <strings.h>
 
-enum { PATH_MAX_N = 127 };
+enum { PATH_MAX_N = 127, WEIGHT_MAX = 65535 };
 
 struct line {
     char name[HS_SERVICE_NAME_SIZE], id[HS_INSTANCE_ID_SIZE + 1];
@@ -63,13 +63,25 @@ static bool is_announced(const char *option)
            starts_with(option, "meta.");
 }
 
-static const char *put_authorities(struct hs_field_buffer *b, const char *check, const char *file)
+static const char *put_weight(struct hs_field_buffer *b, const char *text)
 {
+    uint64_t weight;
+    if (!hs_number_parse(text, strlen(text), WEIGHT_MAX, &weight) || weight == 0)
+        return "weight= takes a number from 1 to 65535";
+    if (weight != 1)
+        hs_fields_put(b, "weight-passing=%" PRIu64, weight);
+    return NULL;
+}
+
+static const char *put_tls_file(struct hs_field_buffer *b, const char *check, const char *word)
+{
+    bool is_ca = starts_with(word, "ca=");
     if (!starts_with(check, "https://") && !starts_with(check, "grpcs://"))
-        return "ca= needs an https:// or grpcs:// check";
-    if (file[0] == '\0')
-        return "ca= takes the name of a file";
-    hs_fields_put(b, "ca=%s", file);
+        return is_ca ? "ca= needs an https:// or grpcs:// check"
+                     : "cert= and key= need an https:// or grpcs:// check";
+    if (strchr(word, '=')[1] == '\0')
+        return is_ca ? "ca= takes the name of a file" : "cert= and key= take the name of a file";
+    hs_fields_put(b, "%s", word);
     return NULL;
 }
 
@@ -84,15 +96,16 @@ static const char *put_check_option(struct hs_field_buffer *b, const char *check
         hs_fields_put(b, "%.*s%" PRId64, (int)(value - word), word, us / HS_US_PER_MS);
     } else if (starts_with(word, "fall=") || starts_with(word, "rise=")) {
         hs_fields_put(b, "%s", word);
-    } else if (starts_with(word, "ca=")) {
-        return put_authorities(b, check, value);
+    } else if (starts_with(word, "ca=") || starts_with(word, "cert=") ||
+               starts_with(word, "key=")) {
+        return put_tls_file(b, check, word);
     } else if (starts_with(word, "host=")) {
         if (!is_http)
             return "host= needs an HTTP check";
         hs_fields_put(b, "header=Host: %s", value);
     } else if (!starts_with(word, "verify=")) {
-        return "the options are id=, address=, tag=, meta.KEY=, timeout=, interval=, fall=, rise=, "
-               "host=, ca= and verify=";
+        return "the options are id=, address=, tag=, meta.KEY=, weight=, timeout=, interval=, "
+               "fall=, rise=, host=, ca=, cert=, key= and verify=";
     } else if (!is_http && !starts_with(check, "grpcs://")) {
         return "verify= needs an HTTP check or a grpcs:// check";
     } else if (strcasecmp(value, "no") == 0) {
@@ -112,6 +125,14 @@ static bool is_repeated(const struct line *l, int i)
     return false;
 }
 
+static const char *option_of(const struct line *l, const char *prefix, const char *otherwise)
+{
+    for (int i = 0; i < l->options_n; i++)
+        if (starts_with(l->options[i].p, prefix))
+            return l->options[i].p + strlen(prefix);
+    return otherwise;
+}
+
 static const char *put_instance(struct hs_field_buffer *b, const struct line *l)
 {
     hs_fields_put(b, "service=%s", l->name);
@@ -125,20 +146,15 @@ static const char *put_instance(struct hs_field_buffer *b, const struct line *l)
         if (is_announced(l->options[i].p))
             hs_fields_put(b, "%s", l->options[i].p);
     }
+    const char *why = put_weight(b, option_of(l, "weight=", "1"));
+    if (option_of(l, "key=", NULL) != NULL && option_of(l, "cert=", NULL) == NULL)
+        why = "key= needs cert=";
     hs_fields_put(b, "check=service:%s", l->id);
-    const char *why = put_check(b, l->check);
+    why = why != NULL ? why : put_check(b, l->check);
     for (const struct hs_arg *o = l->options; why == NULL && o < l->options + l->options_n; o++)
-        if (!is_announced(o->p) && !starts_with(o->p, "id="))
+        if (!is_announced(o->p) && !starts_with(o->p, "id=") && !starts_with(o->p, "weight="))
             why = put_check_option(b, l->check, o->p);
     return why;
-}
-
-static const char *option_of(const struct line *l, const char *prefix, const char *otherwise)
-{
-    for (int i = 0; i < l->options_n; i++)
-        if (starts_with(l->options[i].p, prefix))
-            return l->options[i].p + strlen(prefix);
-    return otherwise;
 }
 
 /* Whether an instance at another place has the line's ID. */
@@ -172,19 +188,21 @@ static void choose_id(struct line *l, struct hs_fields all)
 static const char *insert(struct hs_field_buffer *all, struct line *l)
 {
     struct hs_fields old = hs_fields_of(all), same;
-    struct hs_field_buffer next;
+    struct hs_field_buffer *next = hs_reserve(sizeof(*next));
+    if (next == NULL)
+        return "out of memory";
     choose_id(l, old);
     if (!hs_fields_find(old, "service=", "id=", l->id, &same))
         same = (struct hs_fields){old.end, old.end};
-    hs_fields_clear(&next);
-    hs_fields_append(&next, (struct hs_fields){old.p, same.p});
-    const char *why = put_instance(&next, l);
-    hs_fields_append(&next, (struct hs_fields){same.end, old.end});
-    why = why != NULL ? why : hs_definitions_check_buffer(&next);
+    hs_fields_append(next, (struct hs_fields){old.p, same.p});
+    const char *why = put_instance(next, l);
+    hs_fields_append(next, (struct hs_fields){same.end, old.end});
+    why = why != NULL ? why : hs_definitions_check_buffer(next);
     if (why == NULL) {
         hs_fields_clear(all);
-        hs_fields_append(all, hs_fields_of(&next));
+        hs_fields_append(all, hs_fields_of(next));
     }
+    hs_free(next);
     return why;
 }
 
@@ -217,19 +235,21 @@ const char *conf_services_add(struct hs_conf_services *all, const struct hs_arg 
 
 const char *conf_services_parse(struct hs_conf_services *out, const char *text)
 {
-    struct hs_conf_services all;
+    struct hs_conf_services *all = hs_reserve(sizeof(*all));
     struct hs_arg args[CONF_WORDS_MAX];
     char line[CONF_VALUE_MAX];
     snprintf(line, sizeof(line), "%s", text);
-    hs_fields_clear(&all.fields);
+    if (all == NULL)
+        return "out of memory";
     int n = hs_resp_split(line, args, CONF_WORDS_MAX);
     const char *why = n % 3 != 0 ? "argument must be groups of a name, a port and a check" : NULL;
     for (int i = 0; i < n && why == NULL; i += 3)
-        why = conf_services_add(&all, args + i, 3);
+        why = conf_services_add(all, args + i, 3);
     if (why == NULL) {
         hs_fields_clear(&out->fields);
-        hs_fields_append(&out->fields, hs_fields_of(&all.fields));
+        hs_fields_append(&out->fields, hs_fields_of(&all->fields));
     }
+    hs_free(all);
     return why;
 }
 

@@ -22,6 +22,12 @@ static const struct conf_word count_scopes[] = {
     {NULL, 0},
 };
 
+static const struct conf_word consul_kvs[] = {
+    {"no", HS_CONSUL_KV_NO},
+    {"empty", HS_CONSUL_KV_EMPTY},
+    {NULL, 0},
+};
+
 static const struct conf_word log_formats[] = {
     {"plain", HS_LOG_PLAIN},
     {"logfmt", HS_LOG_LOGFMT},
@@ -468,8 +474,8 @@ const struct conf_row conf_table[] = {
     OTHER(DISCOVERY, CONF_DISCOVERY, CONF_SERVICES, "service", services, 0, 0, "", "", ONCE,
           "An instance of a service. CHECK is tcp (the default), none, an HTTP path that must "
           "answer with 2xx, or a URL with http://, https://, tcp://, grpc:// or grpcs://. The "
-          "options are id=, address=, tag=, meta.KEY=, timeout=, interval=, fall=, rise=, host=, "
-          "verify= and ca=. Repeat the directive "
+          "options are id=, address=, tag=, meta.KEY=, weight=, timeout=, interval=, fall=, rise=, "
+          "host=, verify=, ca=, cert= and key=. Repeat the directive "
           "for more instances. SIGHUP reloads them. CONFIG GET shows those of the start without "
           "their options, and CONFIG REWRITE leaves the lines alone."),
     NUMBER(DISCOVERY, CONF_DISCOVERY, "service-check-interval", NULL, services.interval_ms, 50,
@@ -492,6 +498,9 @@ const struct conf_row conf_table[] = {
          "if it is unavailable. DNS has no login: anyone who reaches it can read the services."),
     TEXT(DISCOVERY, CONF_DISCOVERY, "dns-domain", dns_domain, conf_dns_domain, "hearsay", ONCE,
          "The zone of the DNS server, as in web.service.hearsay."),
+    NUMBER(DISCOVERY, CONF_DISCOVERY, "dns-ttl", NULL, dns_ttl_s, 0, 86400, "0", "s", LIVE,
+           "How long resolvers may keep an answer. They then give a failed instance for that much "
+           "longer. An answer without records is never kept."),
     NUMBER(DISCOVERY, CONF_DISCOVERY, "consul-port", NULL, consul_port, 0, 65535, "0", "port", ONCE,
            "TCP port that serves the discovery part of Consul's HTTP API. 0 disables it."),
     TEXT(DISCOVERY, CONF_DISCOVERY, "consul-bind", consul_bind, conf_dns_bind, "127.0.0.1 -::1",
@@ -506,6 +515,9 @@ const struct conf_row conf_table[] = {
           "CIDR ranges or 'private'. Needs consul-register."),
     TEXT(DISCOVERY, CONF_DISCOVERY, "consul-token-file", consul_token_file, NULL, "", ONCE,
          "File with a token that every write on consul-port must send. SIGHUP reloads the file."),
+    WORD(DISCOVERY, CONF_DISCOVERY, "consul-kv", consul_kv, consul_kvs, "no", LIVE,
+         "With 'empty', consul-port answers each read of a key as an empty store does, so clients "
+         "use their defaults. That hides the absence of keys which they need."),
     TEXT(DISCOVERY, CONF_DISCOVERY, "consul-service-dir", consul_service_dir, NULL, "", ONCE,
          "Directory of Consul's *.json files, whose service definitions become instances. SIGHUP "
          "reloads the files."),

@@ -238,7 +238,7 @@ static int build_owner(struct daemon *d)
 {
     daemon_configure_tags(d);
     struct hs_owner_conf conf = {
-        .conf = d->conf,
+        .conf = &d->conf,
         .core =
             {
                 .nodes_max = d->conf.nodes_max,

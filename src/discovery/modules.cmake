@@ -4,4 +4,4 @@ hs_module(discovery/checks USES base sync wire topo definitions catalog registry
 hs_module(discovery/dns USES base sync wire topo catalog conf published LIBS ${LDNS_LIB})
 hs_module(discovery/consul USES base sync wire resp topo definitions catalog registry conf published
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
-hs_module(discovery/plugin USES base plugin checks dns consul)
+hs_module(discovery/plugin USES base topo catalog published plugin checks dns consul)

@@ -71,7 +71,7 @@ static struct hs_conf *copy_conf(struct hs_tls *t, uint64_t *number)
     hs_lock_take(t->lock);
     HS_ASSERT(t->keys != NULL);
     *number = t->adopted_n;
-    *conf = (t->waiting != NULL ? t->waiting : t->keys)->conf;
+    hs_conf_copy(conf, &(t->waiting != NULL ? t->waiting : t->keys)->conf);
     hs_lock_release(t->lock);
     return conf;
 }

@@ -253,7 +253,7 @@ struct hs_tls_keys *hs_tls_load_any(const struct hs_conf *conf, char *why, size_
     struct hs_tls_keys *k = hs_alloc(sizeof(*k));
     bool ok = k != NULL || say(&to, "no memory for TLS");
     if (ok)
-        k->conf = *conf;
+        hs_conf_copy(&k->conf, conf);
     for (int side = 0; ok && side < TLS_SIDES; side++)
         ok = use_all(k, conf, (enum hs_tls_side)side, &to);
     if (ok)

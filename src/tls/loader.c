@@ -78,7 +78,7 @@ static int start(struct hs_tls_loader *l, const struct hs_conf *conf, void (*don
     load->job = (struct hs_job){.name = "keys", .run = run, .notify = notify, .fini = free_keys};
     load->done = done;
     load->ctx = ctx;
-    load->conf = *conf;
+    hs_conf_copy(&load->conf, conf);
     int err = hs_job_start(&load->job);
     l->load = err == 0 ? load : NULL;
     l->is_forgotten = false;

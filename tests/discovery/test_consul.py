@@ -33,7 +33,8 @@ class Instances(ConsulCase):
         self.assertEqual(entry["Service"], {
             "ID": "a", "Service": "web", "Tags": ["v1", "x, `y`"], "Address": host(9),
             "Meta": {"build-id": "7"}, "Port": 8080, "Weights": {"Passing": 1, "Warning": 1},
-            "EnableTagOverride": False})
+            "EnableTagOverride": False, "TaggedAddresses": dict.fromkeys(
+                ("lan_ipv4", "wan_ipv4"), {"Address": host(9), "Port": 8080})})
         self.assertRegex(entry["Node"]["Meta"].pop("hearsay-release"), r"^\d+\.\d+\.\S+$")
         self.assertEqual([entry["Node"][key] for key in ("Node", "Address", "Datacenter", "Meta")],
                          ["m2", host(2), "prod", {"rack": "r1", "hearsay-zone": "z1"}])
@@ -115,19 +116,19 @@ class Instances(ConsulCase):
         node.api.register(Name="db", Port=1, Address="db.example", Weights={"Passing": 700})
         self.assertEqual(answers(node, "db.service.hearsay", "SRV"), ["1 700 1 db.example."])
 
-    def spread_the_largest_definitions(self, cluster):
+    def spread_the_largest_definitions(self, cluster, most):
         reader, owner = self.agent(1, cluster=cluster), self.agent(2, cluster=cluster)
         self.ready(reader, owner)
-        for i in range(64):
+        for i in range(most):
             owner.api.register(Name="web", ID=f"i{i}", Port=i, Tags=[f"{i:0512}"],
                                Checks=[LONG, LONG])
-        all_up = {f"i{i}": [UP] * 3 for i in range(64)}
+        all_up = {f"i{i}": [UP] * 3 for i in range(most)}
         self.becomes(lambda: reader.api.health("web"), all_up)
         code, _, text = owner.api.call("PUT", "agent/service/register", {"Name": "more"})
-        self.assertEqual((code, "64 instances" in text), (400, True))
+        self.assertEqual((code, f"{most} instances" in text), (400, True))
         code, _, text = owner.api.call("PUT", "agent/service/register",
                                        {"Name": "web", "ID": "i0", "Tags": ["x" * 513]})
-        self.assertEqual((code, "32 KiB" in text), (400, True))
+        self.assertEqual((code, f"{most // 2} KiB" in text), (400, True))
 
         time.sleep(1.5)  # the counters are published once a second
         asked = core(reader, "asked")
@@ -140,13 +141,13 @@ class Instances(ConsulCase):
         reader.start()
         seen = []
         self.wait(lambda: seen.append(reader.api.health("web")) or seen[-1] is not None, 60)
-        self.assertEqual(len(seen[-1]), 64)
+        self.assertEqual(len(seen[-1]), most)
 
     def test_a_fleet_spreads_the_largest_definitions_once(self):
-        self.spread_the_largest_definitions("--fleet")
+        self.spread_the_largest_definitions("--fleet", 256)
 
     def test_a_full_mesh_spreads_the_largest_definitions_once(self):
-        self.spread_the_largest_definitions("--cluster-name")
+        self.spread_the_largest_definitions("--cluster-name", 64)
 
     def test_a_joiner_gets_definitions_from_members_other_than_their_owner(self):
         seed, owner = self.agent(1), self.agent(2, "--service", "web", 1, "none", "tag=v1")

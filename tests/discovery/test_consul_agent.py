@@ -68,9 +68,9 @@ class Checks(ConsulCase):
     def test_status_shows_a_refused_registration_until_it_is_settled(self):
         node = self.agent(1)
         self.ready(node)
-        for i in range(64):
+        for i in range(256):
             node.api.register(Name="web", ID=f"blue-{i}")
-        for more, words in (({"ID": "green"}, "'green': a node is limited to 64 instances"),
+        for more, words in (({"ID": "green"}, "'green': a node is limited to 256 instances"),
                             ({"ID": "large", "Tags": ["x" * 4097]}, "'large': an instance is")):
             code = node.api.call("PUT", "agent/service/register", {"Name": "web", **more})[0]
             self.assertEqual(code, 400)

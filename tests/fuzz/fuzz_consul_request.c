@@ -60,7 +60,9 @@ static const char *refuse_meta(void *ctx, const char *key, const char *value)
 static void load_as_file(struct hs_registry *registry, const uint8_t *data, size_t n)
 {
     static struct hs_conf_services services = {.interval_ms = 1000};
-    const struct dir_file file = {"file", &(struct hs_consul_dir_report){note, refuse_meta, NULL}};
+    struct agent_tls tls = {0};
+    const struct dir_file file = {"file", &(struct hs_consul_dir_report){note, refuse_meta, NULL},
+                                  &tls};
     struct refusal r = {0};
     foreign_file_scan(&file, (const char *)data, n);
     hs_fields_clear(&services.fields);
@@ -69,6 +71,7 @@ static void load_as_file(struct hs_registry *registry, const uint8_t *data, size
         if (service_dir_parse(&file, (const char *)data, n, PASS_CHECKS, &services.fields, &r))
             hs_registry_configure(registry, &services.fields, services.interval_ms);
     }
+    agent_tls_finish(&file, &(struct hs_check_tls){0});
     HS_ASSERT((r.status == 0) == (r.why[0] == '\0'));
 }
 

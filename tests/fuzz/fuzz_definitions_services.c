@@ -24,13 +24,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     const char *bytes = (const char *)data, *text = hs_services_from_wire(bytes, n);
     char copy[HS_SERVICES_SIZE] = "";
-    struct hs_services_summary summary;
+    struct hs_services_summary summary, again;
     take_definitions((struct hs_fields){bytes, bytes + n});
     if (text == NULL)
         return 0;
     if (hs_services_read_summary(text, &summary)) {
         hs_services_put_summary(copy, &summary);
-        HS_ASSERT(strcmp(copy, text) == 0);
+        HS_ASSERT(strcmp(copy, text) == 0 || summary.n > HS_NARROW_CHECKS_MAX);
+        HS_ASSERT(hs_services_read_summary(copy, &again) && again.n == summary.n);
+        for (uint32_t i = 0; i < again.n; i++)
+            HS_ASSERT(again.results[i] == summary.results[i] ||
+                      (again.results[i] == HS_CHECK_UNNAMED &&
+                       hs_services_is_critical(summary.results[i])));
     }
     for (struct hs_service s; hs_services_next(&text, &s);)
         hs_services_append(copy, &s);

@@ -74,7 +74,8 @@ static void take_running(struct daemon *d, struct reloads *r)
 {
     uint32_t reader = daemon_reader(d, READER_MAIN);
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    r->next = r->running = view->conf;
+    hs_conf_copy(&r->running, &view->conf);
+    hs_conf_copy(&r->next, &view->conf);
     r->request = (struct hs_request){.kind = HS_REQ_CONF, .conf = &r->next, .conf_n = view->conf_n};
     hs_snapshot_end(d->snapshot, reader);
 }

@@ -1,6 +1,7 @@
 /* checks.c - the thread that follows the registry, runs the checks and announces them. */
 #include "checks_int.h"
 
+#include "hearsay/catalog.h"
 #include "hearsay/deadline.h"
 #include "hearsay/published.h"
 
@@ -19,8 +20,8 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
     }
     k->conf = *conf;
     results_init(k);
-    k->registry = hs_registry_create(
-        &(struct hs_registry_conf){&k->wake, conf->progress, conf->replaces_on_reuse});
+    k->registry = hs_registry_create(&(struct hs_registry_conf){
+        &k->wake, conf->progress, conf->replaces_on_reuse, conf->why_narrow, conf->ctx});
     if (k->registry != NULL)
         return k;
     hs_checks_destroy(k);
@@ -42,6 +43,7 @@ void hs_checks_destroy(struct hs_checks *k)
         return;
     drop_checks(k, k->v, k->n);
     transfers_fini(&k->transfers);
+    hs_free(atomic_load(&k->next_tls));
     hs_definitions_drop(k->announcements[0].definitions);
     hs_definitions_drop(k->announcements[1].definitions);
     hs_definitions_drop(k->all);
@@ -74,6 +76,36 @@ void hs_checks_moved(struct hs_checks *k)
 {
     atomic_store(&k->has_moved, true);
     hs_wake_force(&k->wake);
+}
+
+bool hs_checks_set_tls(struct hs_checks *k, const struct hs_check_tls *tls)
+{
+    struct hs_check_tls *copy = hs_alloc_raw(sizeof(*copy));
+    if (copy == NULL)
+        return false;
+    *copy = *tls;
+    hs_free(atomic_exchange(&k->next_tls, copy));
+    return true;
+}
+
+static void follow_tls(struct hs_checks *k)
+{
+    struct hs_check_tls *next = atomic_exchange(&k->next_tls, NULL);
+    if (next == NULL)
+        return;
+    hs_free(k->transfers.tls);
+    k->transfers.tls = next;
+}
+
+/* Other hosts reach the API if it listens on the address that they know of this node. */
+static void announce_api(struct hs_checks *k)
+{
+    if (k->conf.api_port == 0)
+        return;
+    const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
+    bool is_reached = p != NULL && hs_conf_binds(k->conf.api_bind, hs_catalog_address(p->topo, 0));
+    hs_snapshot_end(k->conf.snapshot, k->conf.reader);
+    hs_registry_announce_api(k->registry, is_reached ? k->conf.api_port : 0);
 }
 
 /* ---- following the registry ---- */
@@ -265,6 +297,7 @@ static void wait_for_work(struct hs_checks *k, struct pollfd *fds, int64_t ms, i
 
 bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms)
 {
+    announce_api(k);
     if (!adopt(k))
         return false;
     results_restore(k, pause_ms);
@@ -282,6 +315,7 @@ bool hs_checks_start_resolver(struct hs_checks *k)
 void hs_checks_run(struct hs_checks *k)
 {
     struct pollfd fds[HS_CHECKS_MAX + 1];
+    announce_api(k);
     while (!atomic_load(&k->stop)) {
         int64_t ms = adopt(k) ? SLEEP_MAX_MS : MEMORY_RETRY_MS;
         if (k->must_announce)
@@ -290,8 +324,11 @@ void hs_checks_run(struct hs_checks *k)
                                  hs_saved_file_step(&k->results.file, hs_clock().mono.ms));
         wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms, save_at);
         int64_t now = hs_clock().mono.ms;
-        if (atomic_exchange(&k->has_moved, false))
+        follow_tls(k);
+        if (atomic_exchange(&k->has_moved, false)) {
             schedule_follow_move(k);
+            announce_api(k);
+        }
         uint32_t starved_n = 0;
         for (uint32_t i = 0; i < k->n; i++) {
             schedule_advance(k, k->v[i], fds[i].revents != 0, now);

@@ -104,6 +104,7 @@ struct transfers {
     bool has_closed; /* libcurl has closed a socket in its last call */
     void *multi;
     struct lookups *lookups;
+    struct hs_check_tls *tls; /* or NULL */
 };
 
 enum probe_state {
@@ -112,6 +113,8 @@ enum probe_state {
     PROBE_RESOLVING,    /* any other check waits for `lookup`, if its host is a name */
     PROBE_TRANSFERRING, /* and then runs in libcurl. A probe must not move meanwhile */
 };
+
+enum { PROBE_ERROR_SIZE = 256 }; /* as libcurl demands */
 
 enum protocol { PROTOCOL_CONNECT, PROTOCOL_HTTP, PROTOCOL_GRPC };
 
@@ -138,6 +141,8 @@ struct probe {
     uint64_t answer, used_answer; /* the newest of this probe, and of the earlier probes */
     size_t read_n;
     struct reply reply;
+    struct hs_output output; /* the body of an HTTP reply, or else `error` */
+    char error[PROBE_ERROR_SIZE];
     struct lookup *lookup;
     void *easy;
     struct Curl_URL *url;
@@ -173,7 +178,10 @@ void transfers_fini(struct transfers *all);
 
 /* Sets the options of p->easy. `addresses` are those of the host, or NULL if the host needs no
  * look-up. False if out of memory. */
-bool request_prepare(struct probe *p, struct hs_fields check, const char *addresses);
+bool request_prepare(struct probe *p, const struct transfers *all, struct hs_fields check,
+                     const char *addresses);
+/* The check's own value of a field of struct hs_check_tls, or else the node's, or else NULL. */
+const char *request_tls_field(const struct transfers *all, struct hs_fields check, const char *key);
 
 /* sockets.c */
 uint16_t sockets_result_of(int err); /* of the errno of a failed connection */
@@ -197,6 +205,7 @@ struct check {
     struct probe probe;
     bool is_starved;                         /* the last run lacked descriptors or memory */
     bool is_inherited;                       /* the result is that of an earlier process */
+    bool has_output;                         /* in the registry */
     bool is_flapping;                        /* the log has said so since the check last passed */
     int64_t started_at, next_at, timeout_at; /* mono ms */
     int64_t registered_at;                   /* as in struct hs_beat */
@@ -228,6 +237,7 @@ struct hs_checks {
     atomic_bool ignores_probes, stop, restarts, has_moved;
     hs_mono deadline; /* written before `stop` */
     _Atomic uint32_t starved_n;
+    _Atomic(struct hs_check_tls *) next_tls; /* for `transfers` */
     struct hs_registry *registry;
     /* The thread's own. */
     struct hs_definitions *all, *public, *member;

@@ -43,7 +43,7 @@ struct lookups {
 
 struct lookups *lookups_create(int wake_fd)
 {
-    struct lookups *all = hs_alloc(sizeof(*all));
+    struct lookups *all = hs_reserve(sizeof(*all));
     if (all == NULL || (all->worker = hs_worker_create(THREAD_NAME)) == NULL) {
         hs_free(all);
         return NULL;

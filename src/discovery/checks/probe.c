@@ -61,6 +61,7 @@ uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields ch
     HS_ASSERT(p->state == PROBE_IDLE);
     p->may_use_loopback = p->may_use_loopback && protocol == PROTOCOL_CONNECT && !has_tls;
     p->addresses_state = ADDRESSES_CURRENT;
+    p->output.n = 0;
     if (http == NULL && target == NULL)
         return HS_CHECK_PASSED;
     if (http != NULL && http[0] != '/')

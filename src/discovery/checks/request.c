@@ -11,6 +11,8 @@ enum {
     BUNDLE_CACHE_S = 60, /* a changed bundle of authorities takes effect within this time */
 };
 
+_Static_assert(PROBE_ERROR_SIZE >= CURL_ERROR_SIZE, "libcurl's message fits");
+
 static size_t count(struct probe *p, size_t n)
 {
     p->read_n += n;
@@ -19,11 +21,14 @@ static size_t count(struct probe *p, size_t n)
 
 static size_t take_body(char *bytes, size_t size, size_t n, void *probe)
 {
-    struct reply *r = &((struct probe *)probe)->reply;
+    struct probe *p = probe;
+    struct reply *r = &p->reply;
     size_t room = sizeof(r->body) - r->body_n, kept_n = size * n < room ? size * n : room;
     memcpy(r->body + r->body_n, bytes, kept_n);
     r->body_n += kept_n;
-    return count(probe, size * n);
+    if (p->protocol == PROTOCOL_HTTP)
+        hs_output_add(&p->output, bytes, size * n);
+    return count(p, size * n);
 }
 
 /* Also gets the trailers. */
@@ -144,13 +149,33 @@ static const char *system_bundle(CURL *easy)
     return bundle;
 }
 
+/* Only Consul's checks have a first result. */
+const char *request_tls_field(const struct transfers *all, struct hs_fields check, const char *key)
+{
+    const struct hs_check_tls *tls = all->tls;
+    bool applies = tls != NULL && tls->n > 0 && hs_fields_count(check, "result=") > 0;
+    return hs_fields_get(
+        check, key,
+        applies ? hs_fields_get((struct hs_fields){tls->p, tls->p + tls->n}, key, NULL) : NULL);
+}
+
+/* The empty password keeps OpenSSL from asking for a key's password at the terminal. */
+static bool set_certificate(struct probe *p, const struct transfers *all, struct hs_fields check)
+{
+    const char *cert = request_tls_field(all, check, "cert=");
+    return cert == NULL || (curl_easy_setopt(p->easy, CURLOPT_SSLCERT, cert) == CURLE_OK &&
+                            curl_easy_setopt(p->easy, CURLOPT_SSLKEY,
+                                             request_tls_field(all, check, "key=")) == CURLE_OK &&
+                            curl_easy_setopt(p->easy, CURLOPT_KEYPASSWD, "") == CURLE_OK);
+}
+
 /* Parsing the system's bundle stops the thread for tens of ms, whereas only the needed certificate
  * is read from the system's directory. Either may have an authority that the other lacks, so a
  * check changes to the other when a certificate is refused. libcurl caches a bundle only if it gets
  * no directory. */
-static bool set_tls(struct probe *p, struct hs_fields check)
+static bool set_tls(struct probe *p, const struct transfers *all, struct hs_fields check)
 {
-    const char *own = hs_fields_get(check, "ca=", NULL);
+    const char *own = request_tls_field(all, check, "ca=");
     bool verifies = strcmp(hs_fields_get(check, "verify=", ""), "no") != 0;
     char *directory = getenv("SSL_CERT_DIR");
     if (directory == NULL)
@@ -165,14 +190,31 @@ static bool set_tls(struct probe *p, struct hs_fields check)
            curl_easy_setopt(p->easy, CURLOPT_CAPATH, file == NULL ? directory : NULL) == CURLE_OK;
 }
 
+static bool is_https(const struct probe *p)
+{
+    char *scheme = NULL;
+    bool is = curl_url_get(p->url, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+              strcmp(scheme, "https") == 0;
+    curl_free(scheme);
+    return is;
+}
+
 /* With a server name, the URL has that name, and the connection still goes to the check's host.
  * As in Consul, the host [::] stands for both loopback addresses. */
-static bool set_url(struct probe *p, struct hs_fields check, const char *addresses)
+static bool set_url(struct probe *p, const struct transfers *all, struct hs_fields check,
+                    const char *addresses)
 {
     const char *name = p->is_foreign ? NULL : hs_fields_get(check, "server-name=", NULL);
     char text[HS_ENDPOINT_TEXT_LEN + 16], *url = NULL;
     bool ok = true, is_any = strcmp(p->host, "[::]") == 0;
-    if (addresses != NULL) {
+    if (name == NULL && !p->is_foreign &&
+        (name = request_tls_field(all, check, "server-name=")) != NULL) {
+        /* The node's name is only for TLS. libcurl prefers an earlier header of the check. */
+        name = is_https(p) ? name : NULL;
+        snprintf(text, sizeof(text), "Host: %s:%u", p->host, p->port);
+        ok = name == NULL || append(&p->headers, text);
+    }
+    if (ok && addresses != NULL) {
         size_t size = sizeof(text) + strlen(addresses);
         char *entry = hs_alloc_raw(size);
         ok = entry != NULL && snprintf(entry, size, "+%s:%u:%s", p->host, p->port, addresses) > 0 &&
@@ -200,6 +242,7 @@ static void set_connection(struct probe *p)
     curl_easy_setopt(p->easy, CURLOPT_CONNECT_ONLY, (long)(p->protocol == PROTOCOL_CONNECT));
     curl_easy_setopt(p->easy, CURLOPT_FORBID_REUSE, (long)(p->protocol != PROTOCOL_CONNECT));
     curl_easy_setopt(p->easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(p->easy, CURLOPT_ERRORBUFFER, p->error);
     curl_easy_setopt(p->easy, CURLOPT_USERAGENT, "hearsay-check");
     curl_easy_setopt(p->easy, CURLOPT_WRITEFUNCTION, take_body);
     curl_easy_setopt(p->easy, CURLOPT_WRITEDATA, (void *)p);
@@ -211,10 +254,14 @@ static void set_connection(struct probe *p)
     curl_easy_setopt(p->easy, CURLOPT_PREREQDATA, (void *)p);
 }
 
-bool request_prepare(struct probe *p, struct hs_fields check, const char *addresses)
+bool request_prepare(struct probe *p, const struct transfers *all, struct hs_fields check,
+                     const char *addresses)
 {
+    p->error[0] = '\0';
     set_connection(p);
     bool ok = p->protocol == PROTOCOL_GRPC ? set_grpc(p, check) : set_http(p, check);
+    ok = ok && set_tls(p, all, check) && set_certificate(p, all, check) &&
+         set_url(p, all, check, addresses);
     curl_easy_setopt(p->easy, CURLOPT_HTTPHEADER, p->headers);
-    return ok && set_tls(p, check) && set_url(p, check, addresses);
+    return ok;
 }

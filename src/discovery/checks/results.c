@@ -30,9 +30,11 @@ static void resume_failure(struct hs_checks *k, struct check *c)
 
 void results_restore(struct hs_checks *k, uint32_t pause_ms)
 {
-    char text[RESULTS_TEXT_SIZE] = "";
-    if (k->conf.stem == NULL || hs_file_load(k->results.path, text, sizeof(text) - 1) <= 0)
+    char text[RESULTS_TEXT_SIZE];
+    ssize_t n = k->conf.stem != NULL ? hs_file_load(k->results.path, text, sizeof(text) - 1) : 0;
+    if (n <= 0)
         return;
+    text[n] = '\0';
     k->results.may_exist = true;
     k->results.inherited =
         results_text_read(text, hs_boot_now(), EXIT_MS + (int64_t)pause_ms, k->v, k->n);

@@ -123,6 +123,17 @@ static void plan_next(struct check *c, uint16_t result, int64_t now)
     c->next_at = hs_min(c->next_at, deadline_of(c));
 }
 
+/* The reply of a passing probe explains nothing, and would only cost time and memory. */
+static void keep_output(struct hs_checks *k, struct check *c, uint16_t result)
+{
+    struct hs_output *o = &c->probe.output;
+    if (result == HS_CHECK_PASSED)
+        o->n = 0;
+    if (o->n > 0 || c->has_output)
+        hs_registry_note_output(k->registry, c->target, o);
+    c->has_output = o->n > 0;
+}
+
 static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int64_t now)
 {
     bool is_starved = result == CHECK_UNSENT || result == HS_CHECK_NO_RESOURCES;
@@ -142,6 +153,7 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
         c->unproved_at = 0;
     else if (c->unproved_at == 0)
         c->unproved_at = now;
+    keep_output(k, c, result);
     result = evidence_weigh(&c->damping, result, addresses, now - c->unproved_at);
     if (damping_step(&c->damping, c->thresholds, result)) {
         schedule_log(c);

@@ -41,8 +41,9 @@ static uint16_t send_request(struct probe *p, struct transfers *all, struct hs_f
     p->state = PROBE_TRANSFERRING;
     p->code = -1;
     p->reply = (struct reply){.grpc_status = -1};
+    p->output.n = 0;
     p->easy = curl_easy_init();
-    bool ok = p->easy != NULL && request_prepare(p, check, addresses) &&
+    bool ok = p->easy != NULL && request_prepare(p, all, check, addresses) &&
               curl_easy_setopt(p->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket) == CURLE_OK &&
               curl_easy_setopt(p->easy, CURLOPT_CLOSESOCKETDATA, (void *)all) == CURLE_OK &&
               curl_multi_add_handle(all->multi, p->easy) == CURLM_OK;
@@ -81,9 +82,9 @@ static uint16_t go_to(struct probe *p, struct transfers *all, struct hs_fields c
     if (code == CURLUE_OK)
         code = curl_url_get(p->url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT);
     bool is_valid = code == CURLUE_OK && hs_port_parse(port, strlen(port), &p->port);
+    const char *name = request_tls_field(all, check, "server-name=");
     bool stays = is_valid && !is_first && !p->is_foreign &&
-                 (strcasecmp(host, p->host) == 0 ||
-                  strcasecmp(host, hs_fields_get(check, "server-name=", "")) == 0);
+                 (strcasecmp(host, p->host) == 0 || (name != NULL && strcasecmp(host, name) == 0));
     if (is_valid && !stays) {
         p->is_foreign = !is_first;
         snprintf(p->host, sizeof(p->host), "%s", host);
@@ -166,7 +167,7 @@ static uint16_t result_of(const struct probe *p, CURLcode code)
     if (result == HS_CHECK_NO_RESOURCES)
         return result;
     if (code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION ||
-        code == CURLE_SSL_CACERT_BADFILE)
+        code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM)
         return HS_CHECK_TLS;
     return code == CURLE_COULDNT_RESOLVE_HOST ? HS_CHECK_UNRESOLVED : result;
 }
@@ -211,11 +212,13 @@ uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fie
         return CHECK_RUNS;
     bool is_untrusted =
         p->code == CURLE_PEER_FAILED_VERIFICATION || p->code == CURLE_SSL_CACERT_BADFILE;
-    if (is_untrusted && !p->has_tried_both && hs_fields_get(check, "ca=", NULL) == NULL) {
+    if (is_untrusted && !p->has_tried_both && request_tls_field(all, check, "ca=") == NULL) {
         p->has_tried_both = true;
         p->uses_bundle = !p->uses_bundle;
         return begin_request(p, all, check);
     }
+    if (p->output.n == 0)
+        hs_output_add(&p->output, p->error, strlen(p->error));
     return follow_redirect(p, all, check, result_of(p, (CURLcode)p->code));
 }
 
@@ -248,6 +251,7 @@ void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int t
 void transfers_fini(struct transfers *all)
 {
     lookups_destroy(all->lookups);
+    hs_free(all->tls);
     if (all->multi == NULL)
         return;
     curl_multi_cleanup(all->multi);

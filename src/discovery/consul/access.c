@@ -56,6 +56,13 @@ static bool has_token(struct hs_consul *s, struct MHD_Connection *c)
            is_token(s, MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "token"));
 }
 
+bool access_is_local(struct hs_consul *s, struct MHD_Connection *c, const struct hs_conf *conf)
+{
+    char ip[HS_IP_LEN];
+    return hs_conf_consul_allows(conf, access_peer(c, ip)) &&
+           (hs_conf_is_loopback(ip) || conf->consul_token_file[0] == '\0' || has_token(s, c));
+}
+
 bool access_allows(struct hs_consul *s, const struct request *q, const char *version,
                    const struct hs_conf *conf, struct refusal *r)
 {

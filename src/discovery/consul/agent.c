@@ -126,18 +126,21 @@ static void deregister_check(const struct write *w)
     note_absence(w, "check", w->id, NULL);
 }
 
-/* The note of a heartbeat and the Output of an update are dropped: they would change the member's
- * record each time. */
+/* The abridger has taken the Output from the body. */
 static void report(const struct write *w)
 {
+    struct hs_registry *registry = w->server->node.registry;
+    struct hs_output *output = &w->request->abridger->output;
+    const char *note = w->body == NULL ? parameter(w, "note") : NULL;
     int result =
-        w->body != NULL ? check_json_result(reader_text(&w->reader, w->body, "Status")) : w->result;
+        w->body != NULL ? hs_consul_result(reader_text(&w->reader, w->body, "Status")) : w->result;
     w->request->effect = EFFECT_REPORT;
+    if (note != NULL)
+        hs_output_add(output, note, strlen(note));
     if (result < 0)
         reader_complain(&w->reader, "Status", "must be passing, warning or critical");
-    else
-        accept_change(w, w->id,
-                      hs_registry_report(w->server->node.registry, w->id, (uint16_t)result));
+    else if (accept_change(w, w->id, hs_registry_report(registry, w->id, (uint16_t)result)) == NULL)
+        hs_registry_set_output(registry, w->id, output);
 }
 
 static const struct route {

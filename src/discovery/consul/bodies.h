@@ -36,13 +36,13 @@ enum endpoint {
     /* These need neither. */
     AGENT_SELF,
     CATALOG_DATACENTERS,
-    FABIO_KEYS,
+    KEYS,
 };
 
 struct query {
     enum endpoint endpoint;
-    /* All that selects the reply: "endpoint=", "name=", "passing=", "near=", "wan=", "text=", and
-     * any number of "tag=" and "node-meta=". */
+    /* All that selects the reply: "endpoint=", "name=", "passing=", "near=", "wan=", "text=",
+     * "output=", and any number of "tag=" and "node-meta=". */
     struct hs_fields key;
     uint64_t index;
     int64_t wait_ms;
@@ -121,7 +121,8 @@ struct check_list {
     const struct source *from;
     uint32_t node;
     enum check_status wanted;
-    bool is_keyed; /* by ID, for an object */
+    bool is_keyed;    /* by ID, for an object */
+    bool has_outputs; /* of this member's checks, for a local reader */
     enum check_status worst;
     uint64_t instances; /* a digest for the ModifyIndex of serfHealth, or 0 */
 };

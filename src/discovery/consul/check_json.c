@@ -17,7 +17,7 @@ static const char IMPLEMENTED[] =
 /* These cannot change a result. Shell and H2PingUseTLS only qualify kinds that are refused. */
 static const char IGNORED[] = "Token OutputMaxSize Shell H2PingUseTLS";
 
-int check_json_result(const char *status)
+int hs_consul_result(const char *status)
 {
     return strcasecmp(status, "passing") == 0    ? HS_CHECK_PASSED
            : strcasecmp(status, "warning") == 0  ? HS_CHECK_WARNED
@@ -103,11 +103,15 @@ static void put_probe(const struct reader *r, json_t *check)
         put_request(r, check);
 }
 
-/* The fields after "check=". */
-static void put_rest(const struct reader *r, json_t *check)
+/* `start` is the offset of the field "check=", which the rest follows. */
+static void put_rest(const struct reader *r, json_t *check, uint32_t start)
 {
+    script_json_refuse(
+        r, check,
+        hs_fields_get((struct hs_fields){r->out->p + start, hs_fields_of(r->out).end},
+                      "check=", ""));
     const char *status = reader_text(r, check, "Status");
-    int result = status[0] != '\0' ? check_json_result(status) : HS_CHECK_PENDING;
+    int result = status[0] != '\0' ? hs_consul_result(status) : HS_CHECK_PENDING;
     int64_t deregister_ms = reader_duration(r, check, "DeregisterCriticalServiceAfter");
     reader_refuse_others(r, check, IMPLEMENTED, IGNORED);
     reader_copy(r, check, "Name", "check-name");
@@ -129,12 +133,13 @@ static bool put_id(const struct reader *r, json_t *check, const char *key)
 /* `number` counts from 1, and is 0 for an instance's only check. */
 static void put_nested(const struct reader *r, json_t *check, const char *instance, size_t number)
 {
+    uint32_t start = r->out->n;
     bool has_id = put_id(r, check, "CheckID") || (r->is_file && put_id(r, check, "ID"));
     if (!has_id && number == 0)
         hs_fields_put(r->out, "check=service:%s", instance);
     else if (!has_id)
         hs_fields_put(r->out, "check=service:%s:%zu", instance, number);
-    put_rest(r, check);
+    put_rest(r, check, start);
 }
 
 /* Consul numbers "Check" before "Checks" in a request, and after them in a file. */
@@ -145,7 +150,7 @@ void check_json_put_nested(const struct reader *r, json_t *service, const char *
     size_t list_n = json_array_size(list), n = list_n + !reader_is_empty(single);
     size_t list_at = r->is_file ? 0 : n - list_n;
     if (n > HS_CHECKS_MAX)
-        reader_complain(r, "Checks", "exceeds the limit of 128 checks per node");
+        reader_complain(r, "Checks", "exceeds the limit of 512 checks per node");
     for (size_t i = 0; i < n && r->refusal->status == 0; i++) {
         json_t *check =
             i >= list_at && i - list_at < list_n ? json_array_get(list, i - list_at) : single;
@@ -160,9 +165,9 @@ void check_json_put(const struct reader *r, json_t *check)
     const char *start = hs_fields_of(r->out).end;
     if (!put_id(r, check, "ID") && !put_id(r, check, "CheckID") && !put_id(r, check, "Name"))
         reader_complain(r, "Name", "is needed for a check");
-    put_rest(r, check);
+    put_rest(r, check, (uint32_t)(start - r->out->p));
     if (r->out->is_full)
-        reader_complain(r, "Check", "exceeds the limit of 96 KiB of definitions per node");
+        reader_complain(r, "Check", "exceeds the limit of 384 KiB of definitions per node");
     if (r->refusal->status != 0)
         return;
     const char *why = hs_check_fields_check((struct hs_fields){start, hs_fields_of(r->out).end});

@@ -1,6 +1,8 @@
 /* check_objects.c - checks as Consul's JSON objects. A check that is not wanted costs no text. */
 #include "bodies.h"
 
+#include "hearsay/consul.h"
+
 #include <stdio.h>
 
 static const char *const status_names[] = {"any", "passing", "warning", "critical"};
@@ -90,11 +92,32 @@ static enum check_status status_of(uint16_t result)
                                                                       : CHECK_CRITICAL;
 }
 
+const char *hs_consul_status(uint16_t result)
+{
+    return status_names[status_of(result)];
+}
+
+enum { EXPLANATION_SIZE = HS_OUTPUT_SIZE + 128 };
+
+/* As in Consul, the output of a report stands alone. */
+static const char *explain(const struct check_list *l, const char *id, uint16_t result,
+                           char text[EXPLANATION_SIZE])
+{
+    char output[HS_OUTPUT_SIZE], buf[HS_CHECK_ERROR_SIZE];
+    if (!l->has_outputs || hs_registry_output(l->from->registry, id, output)[0] == '\0')
+        return hs_services_error(result, text);
+    bool is_alone =
+        result == HS_CHECK_PASSED || result == HS_CHECK_WARNED || result == HS_CHECK_FAILED;
+    snprintf(text, EXPLANATION_SIZE, "%s%s%s", is_alone ? "" : hs_services_error(result, buf),
+             is_alone ? "" : ": ", output);
+    return text;
+}
+
 /* `d` is NULL for a check of the member itself. */
 static void add_defined(struct check_list *l, const struct hs_definition *d, struct hs_fields f,
                         uint16_t result)
 {
-    char title[HS_SERVICE_NAME_SIZE + 32], error[HS_CHECK_ERROR_SIZE];
+    char title[HS_SERVICE_NAME_SIZE + 32], text[EXPLANATION_SIZE];
     if (!admit(l, status_of(result)))
         return;
     const char *id = hs_fields_get(f, "member-check=", hs_fields_get(f, "check=", ""));
@@ -102,7 +125,7 @@ static void add_defined(struct check_list *l, const struct hs_definition *d, str
         stpcpy(stpcpy(stpcpy(title, "Service '"), d->name), "' check");
     put_check(l, d,
               (struct check){id, hs_fields_get(f, "check-name=", d != NULL ? title : id),
-                             hs_fields_get(f, "check-notes=", ""), hs_services_error(result, error),
+                             hs_fields_get(f, "check-notes=", ""), explain(l, id, result, text),
                              status_of(result), 0});
 }
 

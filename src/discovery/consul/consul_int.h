@@ -38,13 +38,20 @@ enum {
 struct refusal {
     unsigned status;
     char why[WHY_SIZE];
+    /* Stands for the word REFUSAL_COMMAND at the end of `why`, or is empty. A command may hold a
+     * secret, so only its author gets it back. */
+    char command[WHY_SIZE];
 };
+
+#define REFUSAL_COMMAND "COMMAND"
 
 #define REPLY_TEXT_TYPE "text/plain; charset=utf-8"
 
 /* reply.c. refuse() returns false. */
 bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* The sentence with its command. Returns `text`. */
+const char *refusal_text(const struct refusal *r, char text[2 * WHY_SIZE]);
 /* Calls release(owner) when the body is no longer needed, also after a failure. An index of 0 is
  * left out. NULL: no memory. */
 struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *), void *owner,
@@ -95,9 +102,9 @@ void refusals_log(struct refusals *all, const struct request *q, const char *pat
 
 /* Refuses the parameters that would select other data than this fleet's. */
 bool query_is_in_scope(struct MHD_Connection *c, const char *datacenter, struct refusal *r);
-/* The key lies in `scratch`. */
-bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buffer *scratch,
-                struct query *q, struct refusal *r);
+/* The key lies in the server's `scratch`. */
+bool query_read(struct hs_consul *s, struct MHD_Connection *c, const char *path,
+                const struct hs_conf *conf, struct query *q, struct refusal *r);
 /* 1 or 0 for a Boolean parameter, or -1 if it is malformed. A parameter without a value is true. */
 int query_flag(struct MHD_Connection *c, const char *name);
 /* A route with a final slash matches every path below it. */
@@ -169,9 +176,6 @@ void topics_retire_rendered(struct topics *all);
 struct edition edition_of(const struct query *q, const struct hs_published *view,
                           uint64_t namesakes, const struct body *body);
 
-/* check_json.c. The result for "passing", "warning" or "critical", or -1. */
-int check_json_result(const char *status);
-
 /* ---- the server ---- */
 
 enum request_state {
@@ -200,8 +204,7 @@ struct request {
     enum hs_registry_progress progress; /* of a write; final once it is not pending */
     char *body;                         /* of a write */
     size_t body_n, body_max, received_n;
-    bool is_abridged; /* the body, which is then shorter than what was received */
-    struct abridger abridger;
+    struct abridger *abridger; /* of a report, whose body is shorter than what was received */
     TAILQ_ENTRY(request) link; /* in hs_consul.uploads, while it has a body */
 };
 
@@ -268,6 +271,8 @@ static inline const struct hs_published *consul_view(const struct hs_consul *s)
 }
 
 /* access.c */
+/* Whether the client counts as a program of this host: it is on loopback, or could write. */
+bool access_is_local(struct hs_consul *s, struct MHD_Connection *c, const struct hs_conf *conf);
 bool access_allows(struct hs_consul *s, const struct request *q, const char *version,
                    const struct hs_conf *conf, struct refusal *r);
 /* The client's address. Returns ip. */

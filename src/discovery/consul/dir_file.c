@@ -11,7 +11,7 @@
 static void report(const struct dir_file *f, enum hs_consul_finding kind, const char *key,
                    const char *what)
 {
-    char sentence[HS_PATH_MAX + NAME_MAX + 2 * WHY_SIZE];
+    char sentence[HS_PATH_MAX + NAME_MAX + 3 * WHY_SIZE];
     snprintf(sentence, sizeof(sentence), "%s: %s", f->path, what);
     hs_make_printable(sentence); /* the name of a file can have any bytes */
     f->to->report(f->to->ctx, kind, key, sentence);

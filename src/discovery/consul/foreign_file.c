@@ -66,6 +66,7 @@ static void note_key(const struct dir_file *f, struct text word)
                       key);
     else
         dir_file_ignore(f, key);
+    agent_tls_note_unread(f, key);
 }
 
 /* A value never counts as a key, because the report must not show a secret. */

@@ -15,9 +15,20 @@ static const struct {
                 {"critical", MHD_HTTP_SERVICE_UNAVAILABLE},
                 {"maintenance", MHD_HTTP_SERVICE_UNAVAILABLE}};
 
-static void put_checks_by_id(struct hs_buffer *out, const struct source *from)
+static struct check_list list_for(struct hs_buffer *out, const struct source *from,
+                                  const struct query *q)
 {
-    struct check_list checks = {.out = out, .from = from, .is_keyed = true};
+    return (struct check_list){.out = out,
+                               .from = from,
+                               .is_keyed = q->endpoint == AGENT_CHECKS,
+                               .has_outputs = from->registry != NULL &&
+                                              hs_fields_number(q->key, "output=", 0) == 1};
+}
+
+static void put_checks_by_id(struct hs_buffer *out, const struct source *from,
+                             const struct query *q)
+{
+    struct check_list checks = list_for(out, from, q);
     struct hs_description about;
     hs_json_open(out, NULL, '{');
     check_list_add_drain(&checks);
@@ -42,10 +53,10 @@ static enum verdict verdict_of(const struct source *from, const struct hs_descri
     return checks.worst == CHECK_WARNING || !is_listed ? WARNING : PASSING;
 }
 
-static void put_health_of(struct hs_buffer *out, const struct source *from,
+static void put_health_of(struct hs_buffer *out, const struct source *from, const struct query *q,
                           const struct hs_description *about, enum verdict v)
 {
-    struct check_list checks = {.out = out, .from = from};
+    struct check_list checks = list_for(out, from, q);
     hs_json_open(out, NULL, '{');
     object_put_text(out, "AggregatedStatus", verdicts[v].name);
     object_put_service(out, "Service", &about->definition, OF_AGENT);
@@ -80,7 +91,7 @@ static void put_health(struct hs_buffer *out, const struct source *from, const s
         worst = v > worst ? v : worst;
         is_known = true;
         if (body->is_json)
-            put_health_of(out, from, &about, v);
+            put_health_of(out, from, q, &about, v);
     }
     if (is_array)
         hs_json_close(out, ']');
@@ -106,7 +117,7 @@ void local_put(struct hs_buffer *out, const struct source *from, const struct qu
     if (q->endpoint == AGENT_SERVICES) {
         object_put_services(out, NULL, from, 0, OF_AGENT);
     } else if (q->endpoint == AGENT_CHECKS) {
-        put_checks_by_id(out, from);
+        put_checks_by_id(out, from, q);
     } else if (q->endpoint != AGENT_HEALTH_NAME && !find_instance(from, q, &about)) {
         body->status = MHD_HTTP_NOT_FOUND;
         body->is_json = false;

@@ -7,6 +7,7 @@
 
 #include "hearsay/tags.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 
 /* What clients take for Consul's version. Nomad places a job with a service only from 1.8.0 on. A
@@ -84,13 +85,16 @@ static void put_node_keys(struct hs_buffer *out, const struct source *from, uint
     char buf[HS_NODE_NAME_SIZE];
     const char *address = hs_catalog_address(from->topo, node);
     const char *name = object_node_name(from, node, buf);
+    bool is_ipv6 = strchr(address, ':') != NULL;
     put_uuid(out, "ID", n);
     object_put_text(out, "Node", name);
     object_put_text(out, "Address", address);
     object_put_text(out, "Datacenter", hs_conf_datacenter(from->conf));
     hs_json_open(out, "TaggedAddresses", '{');
     object_put_text(out, "lan", address);
+    object_put_text(out, is_ipv6 ? "lan_ipv6" : "lan_ipv4", address);
     object_put_text(out, "wan", address);
+    object_put_text(out, is_ipv6 ? "wan_ipv6" : "wan_ipv4", address);
     hs_json_close(out, '}');
     hash = object_add_to_hash(hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN)), name);
     object_put_index(
@@ -146,21 +150,39 @@ static void put_meta(struct hs_buffer *out, const char *key, struct hs_fields f)
     hs_json_close(out, '}');
 }
 
-/* As in Consul, an instance without tagged addresses lacks the key. */
-static void put_tagged_addresses(struct hs_buffer *out, const char *key, struct hs_fields f)
+static void put_tagged_address(struct hs_buffer *out, const char *name, size_t name_n,
+                               const char *address, int port)
 {
-    if (hs_fields_get(f, "tagged.", NULL) == NULL)
+    object_put_key(out, name, name_n);
+    hs_json_open(out, NULL, '{');
+    object_put_text(out, "Address", address);
+    hs_json_int(out, "Port", port);
+    hs_json_close(out, '}');
+}
+
+/* As in Consul, an instance's own IP address is the default for the two names of its family, and an
+ * instance without tagged addresses lacks the key. */
+static void put_tagged_addresses(struct hs_buffer *out, const char *key,
+                                 const struct hs_definition *d)
+{
+    static const char *const defaults[][2] = {{"tagged.lan_ipv4=", "tagged.wan_ipv4="},
+                                              {"tagged.lan_ipv6=", "tagged.wan_ipv6="}};
+    struct hs_fields f = d->fields;
+    bool is_ipv6 = strchr(d->address, ':') != NULL;
+    bool is_ip = is_ipv6 || (d->address[0] != '\0' &&
+                             inet_pton(AF_INET, d->address, &(struct in_addr){0}) == 1);
+    if (!is_ip && hs_fields_get(f, "tagged.", NULL) == NULL)
         return;
     hs_json_open(out, key, '{');
+    for (size_t i = 0; is_ip && i < 2; i++)
+        if (hs_fields_get(f, defaults[is_ipv6][i], NULL) == NULL)
+            put_tagged_address(out, defaults[is_ipv6][i] + strlen("tagged."), strlen("lan_ipv4"),
+                               d->address, d->port);
     for (const char *pair; (pair = hs_fields_next(&f, "tagged.")) != NULL;) {
         size_t n = strcspn(pair, "=");
         char *address;
         int port = (int)strtol(pair + n + 1, &address, 10);
-        object_put_key(out, pair, n);
-        hs_json_open(out, NULL, '{');
-        object_put_text(out, "Address", address + 1);
-        hs_json_int(out, "Port", port);
-        hs_json_close(out, '}');
+        put_tagged_address(out, pair, n, address + 1, port);
     }
     hs_json_close(out, '}');
 }
@@ -183,7 +205,7 @@ static void put_service_keys(struct hs_buffer *out, const struct service_keys *k
     hs_json_int(out, "Warning", hs_fields_number(d->fields, "weight-warning=", 1));
     hs_json_close(out, '}');
     hs_json_bool(out, keys->override, hs_fields_get(d->fields, "tag-override=", NULL) != NULL);
-    put_tagged_addresses(out, keys->tagged, d->fields);
+    put_tagged_addresses(out, keys->tagged, d);
 }
 
 void object_put_service(struct hs_buffer *out, const char *key, const struct hs_definition *d,

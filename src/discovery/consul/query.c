@@ -31,7 +31,7 @@ static const struct route {
     {"/v1/agent/health/service/name/", AGENT_HEALTH_NAME, 0},
     {"/v1/status/leader", STATUS_LEADER, 0},
     {"/v1/status/peers", STATUS_PEERS, 0},
-    {"/v1/kv/fabio/", FABIO_KEYS, 0},
+    {"/v1/kv/", KEYS, 0},
 };
 
 /* "" if the parameter is missing. */
@@ -190,17 +190,30 @@ static bool selects_a_pool(struct MHD_Connection *c)
     return query_flag(c, "wan") >= 0 && (segment[0] == '\0' || strcmp(segment, "_all") == 0);
 }
 
-bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buffer *scratch,
-                struct query *q, struct refusal *r)
+/* Fabio always watches its keys. */
+static bool serves_key(const struct hs_conf *conf, const char *key)
 {
+    return conf->consul_kv == HS_CONSUL_KV_EMPTY || query_path_matches(key, "fabio/");
+}
+
+bool query_read(struct hs_consul *s, struct MHD_Connection *c, const char *path,
+                const struct hs_conf *conf, struct query *q, struct refusal *r)
+{
+    struct hs_field_buffer *scratch = &s->scratch;
     const struct route *route = find_route(path);
     if (route == NULL)
         return query_refuse_path(path, r);
     const char *name = path + strlen(route->path);
+    if (route->endpoint == KEYS && !serves_key(conf, name))
+        return refuse(
+            r, MHD_HTTP_NOT_IMPLEMENTED,
+            "%.80s is not implemented: hearsayd has no key-value store. If the client has "
+            "defaults for all its keys, set 'consul-kv empty'",
+            path);
     int passing = (route->filters & BY_PASSING) != 0 ? query_flag(c, "passing") : 0;
-    if (name[-1] == '/' && name[0] == '\0' && route->endpoint != FABIO_KEYS)
+    if (name[-1] == '/' && name[0] == '\0' && route->endpoint != KEYS)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "a name must follow %s", route->path);
-    if (route->endpoint == HEALTH_STATE && strcmp(name, "any") != 0 && check_json_result(name) < 0)
+    if (route->endpoint == HEALTH_STATE && strcmp(name, "any") != 0 && hs_consul_result(name) < 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST,
                       "the state must be any, passing, warning or critical");
     if (passing < 0)
@@ -218,6 +231,9 @@ bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buff
         hs_fields_put(scratch, "wan=%d", query_flag(c, "wan"));
     if (route->endpoint == AGENT_HEALTH_ID || route->endpoint == AGENT_HEALTH_NAME)
         hs_fields_put(scratch, "text=%d", wants_text(c));
+    if (route->endpoint >= AGENT_CHECKS && route->endpoint <= AGENT_HEALTH_NAME &&
+        access_is_local(s, c, conf))
+        hs_fields_put(scratch, "output=1");
     MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, put_filter,
                               &(struct filters){scratch, route->filters});
     HS_ASSERT(!scratch->is_full); /* a whole request is far smaller */

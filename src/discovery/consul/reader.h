@@ -7,6 +7,7 @@
 struct dir_file {
     const char *path;
     const struct hs_consul_dir_report *to;
+    struct agent_tls *tls; /* collects from all files; may be NULL */
 };
 
 /* After the first error, the remaining steps have no effect on the outcome. */
@@ -56,6 +57,28 @@ void check_json_put_nested(const struct reader *r, json_t *service, const char *
 void check_json_put(const struct reader *r, json_t *check);
 /* Also checks the limits of all instances in r->out together. */
 void service_json_put(const struct reader *r, json_t *service);
+
+/* script_json.c. Does nothing unless the check with that ID has a script. */
+void script_json_refuse(const struct reader *r, json_t *check, const char *id);
+
+/* ---- agent_tls.c: enable_agent_tls_for_checks, and the settings that it applies to checks ---- */
+
+enum { AGENT_CA, AGENT_CERT, AGENT_KEY, AGENT_SERVER_NAME, AGENT_NODE_NAME, AGENT_TLS_SETTINGS };
+
+/* Starts zeroed. */
+struct agent_tls {
+    bool is_enabled;
+    char values[AGENT_TLS_SETTINGS][HS_PATH_MAX];
+    char unmet[WHY_SIZE]; /* says which setting would apply too, and cannot */
+};
+
+/* Both look at one setting of a file. The second is for a file that is not loaded. */
+void agent_tls_read(const struct dir_file *f, const char *key, json_t *value);
+void agent_tls_note_unread(const struct dir_file *f, const char *key);
+/* Whether the setting is used if `is_enabled`. */
+bool agent_tls_has_key(const char *key);
+/* After all files: writes the fields, and reports what is missing. */
+void agent_tls_finish(const struct dir_file *dir, struct hs_check_tls *out);
 
 /* ---- dir_file.c ---- */
 

@@ -15,6 +15,16 @@ bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
     return false;
 }
 
+const char *refusal_text(const struct refusal *r, char text[2 * WHY_SIZE])
+{
+    size_t n = strlen(r->why), word_n = strlen(REFUSAL_COMMAND);
+    bool has_command =
+        r->command[0] != '\0' && n >= word_n && strcmp(r->why + n - word_n, REFUSAL_COMMAND) == 0;
+    snprintf(text, 2 * (size_t)WHY_SIZE, "%.*s%s", (int)(has_command ? n - word_n : n), r->why,
+             has_command ? r->command : "");
+    return text;
+}
+
 struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *), void *owner,
                                   const char *type, uint64_t index)
 {

@@ -24,9 +24,10 @@ enum {
 static enum MHD_Result send_refusal(struct hs_consul *s, const struct request *q, const char *path,
                                     const struct refusal *r)
 {
+    char text[2 * WHY_SIZE];
     if (q->is_write || r->status == MHD_HTTP_FORBIDDEN)
         refusals_log(&s->refusals, q, path, r);
-    return reply_text(q->connection, r->status, r->why, 0);
+    return reply_text(q->connection, r->status, refusal_text(r, text), 0);
 }
 
 static void drop_body(struct hs_consul *s, struct request *q)
@@ -91,6 +92,7 @@ void requests_end(void *server, struct MHD_Connection *c, void **request,
     clients_set_state(server, c, CLIENT_OPEN);
     drop_body(server, q);
     refer(server, q, NULL);
+    hs_free(q->abridger);
     hs_free(q);
     *request = NULL;
 }
@@ -119,10 +121,11 @@ static bool admit(struct hs_consul *s, struct request *q, const char *path, cons
               query_is_in_scope(q->connection, hs_conf_datacenter(&view->conf), r);
     hs_published_drop(view);
     q->body_max = length != NULL ? strtoull(length, NULL, 10) : BODY_MAX;
-    q->is_abridged = agent_is_report(path);
-    if (ok && q->is_abridged && q->body_max > BODIES_MAX)
+    if (ok && agent_is_report(path) && (q->abridger = hs_alloc(sizeof(*q->abridger))) == NULL)
+        return refuse(r, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
+    if (q->abridger != NULL && q->body_max > BODIES_MAX)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "the report exceeds the limit of 4 MiB");
-    if (q->is_abridged && q->body_max > BODY_MAX)
+    if (q->abridger != NULL && q->body_max > BODY_MAX)
         q->body_max = BODY_MAX;
     return ok && (q->body_max <= BODY_MAX || refuse_size(r));
 }
@@ -153,10 +156,10 @@ static bool take_part(struct hs_consul *s, struct request *q, const char *part, 
 {
     if (q->is_write && q->received_n == 0 && q->body_max > 0)
         begin_body(s, q);
-    if (!q->is_abridged)
+    if (q->abridger == NULL)
         keep(q, part, n);
-    for (size_t i = 0; q->is_abridged && i < n; i++) {
-        int byte = abridger_step(&q->abridger, (uint8_t)part[i]);
+    for (size_t i = 0; q->abridger != NULL && i < n; i++) {
+        int byte = abridger_step(q->abridger, (uint8_t)part[i]);
         if (byte >= 0)
             keep(q, &(uint8_t){(uint8_t)byte}, 1);
     }
@@ -285,8 +288,8 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
 static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
                                    const struct query *query, const struct hs_published *view)
 {
-    /* Fabio always watches these keys, and pauses only after an error. */
-    if (query->endpoint == FABIO_KEYS)
+    /* A client that watches a key pauses only after an error. */
+    if (query->endpoint == KEYS)
         return may_block(s, q, query) ? block(s, q, query->wait_ms, query->index)
                                       : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "",
                                                    query->index > 1 ? query->index : 1);
@@ -334,13 +337,13 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
         return q->state == REQUEST_WAITING ? MHD_YES : MHD_NO;
     if (q->is_write)
         return answer_write(s, q, path);
-    if (!query_read(c, path, &s->scratch, &query, &r))
-        return send_refusal(s, q, path, &r);
     if (s->node.first_change != 0 && hs_registry_is_shown(s->node.registry, s->node.first_change))
         s->node.first_change = 0;
     waiters_follow_own_checks(s);
     const struct hs_published *view = consul_view(s);
-    enum MHD_Result result = answer_read(s, q, &query, view);
+    enum MHD_Result result = query_read(s, c, path, &view->conf, &query, &r)
+                                 ? answer_read(s, q, &query, view)
+                                 : send_refusal(s, q, path, &r);
     hs_published_drop(view);
     return result;
 }

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* Both limits are far beyond what the 64 instances of a member need. */
+/* Both limits are far beyond what the 256 instances of a member need. */
 enum { FILE_MAX = 1 << 20, FILES_MAX = 1024 };
 
 struct loader {
@@ -22,6 +22,7 @@ struct loader {
     struct hs_field_buffer *fields;
     const struct hs_consul_dir_report *to;
     enum dir_pass pass;
+    struct agent_tls tls;
     size_t names_n;
     char names[FILES_MAX][NAME_MAX + 1];
     char text[FILE_MAX + 1];
@@ -92,11 +93,20 @@ static void read_settings(const struct reader *r, json_t *file)
 {
     for (void *it = json_object_iter(file); it != NULL; it = json_object_iter_next(file, it)) {
         const char *key = json_object_iter_key(it);
+        agent_tls_read(r->file, key, json_object_iter_value(it));
         if (reader_is_among(key, "NodeMeta"))
             read_node_meta(r, reader_object(r, json_object_iter_value(it)));
-        else if (!reader_is_among(key, DIR_DEFINITION_KEYS))
+        else if (!reader_is_among(key, DIR_DEFINITION_KEYS) && !agent_tls_has_key(key))
             dir_file_ignore(r->file, key);
     }
+}
+
+/* Only the second pass knows whether the settings of TLS are used. */
+static void name_unused_tls(const struct dir_file *f, json_t *file)
+{
+    for (void *it = json_object_iter(file); it != NULL; it = json_object_iter_next(file, it))
+        if (agent_tls_has_key(json_object_iter_key(it)) && (f->tls == NULL || !f->tls->is_enabled))
+            dir_file_ignore(f, json_object_iter_key(it));
 }
 
 /* Of a repeated key, only the last value counts, as in Consul. */
@@ -138,6 +148,7 @@ static bool parse_utf8(const struct dir_file *f, const char *text, size_t n, enu
     } else {
         put_each(&reader, file, "checks", put_check);
         put_each(&reader, file, "check", put_check);
+        name_unused_tls(f, file);
     }
     json_decref(file);
     return r->status == 0;
@@ -202,8 +213,8 @@ static bool has_miscased_suffix(const char *name)
 /* A faulty file adds nothing, so that the errors of the later files are their own. */
 static bool load_entry(struct loader *l, const char *name)
 {
-    char path[HS_PATH_MAX + NAME_MAX + 2];
-    const struct dir_file f = {path, l->to};
+    char path[HS_PATH_MAX + NAME_MAX + 2], why[2 * WHY_SIZE];
+    const struct dir_file f = {path, l->to, &l->tls};
     struct refusal r = {0};
     uint32_t before_n = l->fields->n;
     snprintf(path, sizeof(path), "%s/%s", l->dir, name);
@@ -217,7 +228,7 @@ static bool load_entry(struct loader *l, const char *name)
         return true;
     l->fields->n = before_n;
     l->fields->is_full = false;
-    dir_file_fail(&f, r.why);
+    dir_file_fail(&f, refusal_text(&r, why));
     return false;
 }
 
@@ -251,15 +262,15 @@ static const char *list_files(struct loader *l, const char *path)
     return why;
 }
 
-bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
+bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields, struct hs_check_tls *tls,
                         const struct hs_consul_dir_report *to)
 {
     char subject[HS_PATH_MAX + sizeof("consul-service-dir ")];
     struct loader *l = hs_reserve(sizeof(*l));
     const char *why = l != NULL ? list_files(l, dir) : "out of memory";
+    snprintf(subject, sizeof(subject), "consul-service-dir %s", dir);
     if (why != NULL) {
-        snprintf(subject, sizeof(subject), "consul-service-dir %s", dir);
-        dir_file_fail(&(struct dir_file){subject, to}, why);
+        dir_file_fail(&(struct dir_file){subject, to, NULL}, why);
         hs_free(l);
         return false;
     }
@@ -273,6 +284,7 @@ bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
                 l->names[i][0] = '\0'; /* so that the second pass does not repeat the error */
                 ok = false;
             }
+    agent_tls_finish(&(struct dir_file){subject, to, &l->tls}, tls);
     hs_free(l);
     return ok;
 }

@@ -207,11 +207,12 @@ static uint64_t namesakes_of(struct topics *all, const struct hs_topo *topo)
     return all->namesakes;
 }
 
-/* Some replies also have checks that are in no snapshot. */
+/* Some replies also have checks or outputs that are in no snapshot. */
 bool topics_is_current(struct topics *all, const struct topic *t, const struct hs_topo *topo)
 {
     bool has_own_checks = t->query.endpoint == HEALTH_STATE || t->query.endpoint == HEALTH_NODE;
-    return t->index != 0 && t->query.endpoint != AGENT_CHECKS &&
+    bool has_outputs = t->query.endpoint >= AGENT_CHECKS && t->query.endpoint <= AGENT_HEALTH_NAME;
+    return t->index != 0 && !has_outputs &&
            (!has_own_checks || t->edition.own_checks >= all->own_checks) &&
            t->edition.basis == basis_of(&t->query, topo, namesakes_of(all, topo));
 }

@@ -11,6 +11,7 @@
 
 enum {
     SWEEP_MS = 1000,            /* between searches for idle TCP clients */
+    WAITING_MS = 50,            /* between looks at the queries that wait for a look-up */
     TCP_SEND_BUFFER = 64 << 10, /* bounds the kernel's memory for a client that does not read */
 };
 
@@ -18,6 +19,11 @@ struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, u
 {
     struct hs_dns *d = hs_reserve(sizeof(*d));
     if (d == NULL || hs_wake_init(&d->stop) != 0) {
+        hs_free(d);
+        return NULL;
+    }
+    if (hs_wake_init(&d->news) != 0) {
+        hs_wake_fini(&d->stop);
         hs_free(d);
         return NULL;
     }
@@ -59,6 +65,8 @@ void hs_dns_destroy(struct hs_dns *d)
     ldns_rdf_deep_free(d->domain);
     ldns_buffer_free(d->reply);
     hs_lock_destroy(d->lock);
+    hosts_fini(d);
+    hs_wake_fini(&d->news);
     hs_wake_fini(&d->stop);
     hs_free(d);
 }
@@ -100,16 +108,23 @@ int hs_dns_listen(struct hs_dns *d, int udp, int tcp)
 
 static void serve_tcp(struct hs_dns *d, bool accepts, int timeout_ms)
 {
-    struct pollfd fds[1 + HS_DNS_BIND_MAX + HS_DNS_CLIENTS_MAX];
-    struct pollfd *listeners = fds + 1, *clients = listeners + d->listeners_n;
+    struct pollfd fds[2 + HS_DNS_BIND_MAX + HS_DNS_CLIENTS_MAX];
+    struct pollfd *listeners = fds + 2, *clients = listeners + d->listeners_n;
     fds[0] = (struct pollfd){.fd = accepts ? d->stop.fd : -1, .events = POLLIN};
+    fds[1] = (struct pollfd){.fd = d->news.fd, .events = POLLIN};
     for (uint32_t i = 0; i < d->listeners_n; i++)
         listeners[i] = (struct pollfd){.fd = accepts ? d->listeners[i].tcp : -1, .events = POLLIN};
-    tcp_prepare(d, clients);
+    bool waits = tcp_prepare(d, clients) || d->waiting_n > 0;
     hs_retry_poll(fds, (nfds_t)(clients - fds) + d->clients_end,
-                  d->clients_end > 0 || !accepts ? timeout_ms : -1);
+                  waits                            ? (int)hs_min(timeout_ms, WAITING_MS)
+                  : d->clients_end > 0 || !accepts ? timeout_ms
+                                                   : -1);
+    if (fds[1].revents != 0)
+        hs_wake_clear(&d->news);
+    if (d->waiting_n > 0)
+        udp_resume(d);
     for (uint32_t i = 0; i < d->clients_end; i++)
-        if (clients[i].revents != 0)
+        if (clients[i].revents != 0 || d->clients[i].state == CLIENT_WAITING)
             tcp_serve(d, &d->clients[i]);
     for (uint32_t i = 0; i < d->listeners_n; i++)
         if (listeners[i].revents != 0)
@@ -121,6 +136,7 @@ static void run_tcp(struct hs_dns *d)
 {
     while (!atomic_load(&d->is_stopping))
         serve_tcp(d, true, SWEEP_MS);
+    udp_resume(d); /* no query waits any more */
     serve_tcp(d, false, 0);
     for (int64_t ms; tcp_owes_reply(d) && (ms = d->deadline.ms - hs_clock().mono.ms) > 0;)
         serve_tcp(d, false, (int)ms);
@@ -158,8 +174,8 @@ uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i)
 const char *hs_dns_counter_name(enum hs_dns_counter i)
 {
     static const char *const names[HS_DNS_COUNTERS] = {
-        "noerror", "formerr", "servfail",  "nxdomain", "notimp",
-        "refused", "dropped", "truncated", "evicted",  "overflowed",
+        "noerror", "formerr",   "servfail", "nxdomain",   "notimp",     "refused",
+        "dropped", "truncated", "evicted",  "overflowed", "unresolved",
     };
     HS_ASSERT(i < HS_DNS_COUNTERS);
     return names[i];

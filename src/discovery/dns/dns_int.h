@@ -28,7 +28,7 @@ union peer {
     struct sockaddr_in6 v6;
 };
 
-enum client_state { CLIENT_FREE, CLIENT_READING, CLIENT_WRITING };
+enum client_state { CLIENT_FREE, CLIENT_READING, CLIENT_WAITING, CLIENT_WRITING };
 
 struct client {
     enum client_state state;
@@ -49,6 +49,26 @@ struct listener {
     struct udp_batch *batch;
 };
 
+enum {
+    HOSTS_MAX = 256,         /* host names; a further name gets no address until one is outdated */
+    HOST_ADDRESSES_MAX = 16, /* of one name; further addresses are left out */
+    HOST_WAIT_MS = 2000,     /* below the 5 s after which resolvers ask again */
+    WAITING_MAX = 256,       /* UDP queries; a further query is answered at once */
+};
+
+struct host_addresses {
+    uint32_t n;
+    struct host_address {
+        uint8_t len, bytes[LDNS_IP6ADDRLEN];
+    } v[HOST_ADDRESSES_MAX];
+};
+
+struct host {
+    char name[LDNS_MAX_DOMAINLEN + 1];
+    struct host_lookup *running, *answered; /* either may be NULL */
+    int64_t begun_ms, ended_ms;             /* mono, of the last look-up */
+};
+
 struct udp_figures {
     uint64_t drops_n;
     uint32_t buffer_bytes;
@@ -58,6 +78,8 @@ struct hs_dns {
     bool is_closed;                  /* the sockets; written under `lock` */
     struct udp_figures last_figures; /* from just before that */
     struct hs_wake stop;
+    struct hs_wake news; /* for the TCP thread: a look-up has ended, or a UDP query waits */
+    atomic_uint waiting_n;
     atomic_bool is_stopping;
     hs_mono deadline;      /* written before `is_stopping` */
     atomic_uint running_n; /* calls of hs_dns_run() */
@@ -77,6 +99,9 @@ struct hs_dns {
     struct hs_prng prng;
     ldns_buffer *reply; /* the last reply */
     struct hs_zone_memory zone_memories[ZONE_MEMORIES];
+    struct waiting_query *waiting;
+    uint32_t hosts_n;
+    struct host hosts[HOSTS_MAX];
     /* Of the TCP thread. */
     uint32_t clients_end; /* no client has this index or a higher index */
     struct client clients[HS_DNS_CLIENTS_MAX];
@@ -111,14 +136,24 @@ struct reply {
     ldns_buffer *out;  /* has the header and the question */
     ldns_rr_type type; /* of the question */
     size_t name_off;   /* where the name starts that is being answered */
-    size_t alias_off;  /* where the target of that name's CNAME record starts, or 0 */
+    size_t alias_off;  /* where a CNAME's target starts that is still to be answered, or 0 */
     size_t domain_off; /* where the domain starts in the question */
     size_t size_max;   /* of the reply without its OPT record */
     struct hs_zone_memory *zone_memories; /* NULL without service-prefer-zone */
+    uint32_t ttl_s;
+    bool may_wait, waits; /* for the look-up of a host name */
+    bool lacks_address;   /* of a host name */
 };
 
 /* Answers the question from the entry, or with the SOA record if that gives no answer. */
 void records_add(struct reply *r, struct zone_entry *e, bool is_apex);
+
+/* ---- hosts.c: under the lock ---- */
+
+/* The addresses of an instance's host name, or NULL. May begin a look-up, and set r->waits. */
+const struct host_addresses *hosts_find(struct reply *r, const char *name);
+/* Does not wait for running look-ups. */
+void hosts_fini(struct hs_dns *d);
 
 /* ---- query.c ---- */
 
@@ -132,11 +167,19 @@ void query_end(struct hs_dns *d);
 size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
                     size_t reply_max);
 
+#define QUERY_WAITS SIZE_MAX
+/* The same for a query that has arrived at the mono ms `since_ms`, and may wait for look-ups.
+ * After QUERY_WAITS, ask again once `news` is posted, and also soon. */
+size_t query_try(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
+                 size_t reply_max, int64_t since_ms);
+
 /* ---- udp.c ---- */
 
 struct udp_batch *udp_batch_create(void); /* NULL: no memory. hs_free() frees it */
 /* The largest reply that this peer may get. */
 size_t udp_reply_max(const union peer *p);
+/* Answers the waiting queries that can be answered now. Any thread. */
+void udp_resume(struct hs_dns *d);
 /* Returns after hs_dns_stop(). */
 void udp_run(struct hs_dns *d, const struct listener *l);
 
@@ -146,8 +189,8 @@ void tcp_accept(struct hs_dns *d, int fd);
 void tcp_serve(struct hs_dns *d, struct client *c);
 /* Whether a client is new, or is in the middle of a query or of its reply. */
 bool tcp_owes_reply(const struct hs_dns *d);
-/* Closes idle clients, and fills fds up to d->clients_end. */
-void tcp_prepare(struct hs_dns *d, struct pollfd *fds);
+/* Closes idle clients, and fills fds up to d->clients_end. Returns whether a client waits. */
+bool tcp_prepare(struct hs_dns *d, struct pollfd *fds);
 void tcp_close(struct client *c);
 
 /* overflow.c */

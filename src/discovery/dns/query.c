@@ -56,6 +56,25 @@ static bool has_instances(const struct zone_entry *e)
     return s == NULL || hs_catalog_passing(s) + s->warning_n > 0;
 }
 
+/* While no member announces its API, the programs of this host get the local API by that name. */
+static bool find_own_api(const struct hs_published *view, const char *name, const union peer *from,
+                         struct zone_entry *e)
+{
+    char ip[HS_IP_LEN];
+    bool is_optional;
+    const char *at = view->conf.consul_bind;
+    bool is_local = from->any.sa_family == AF_INET6
+                        ? IN6_IS_ADDR_LOOPBACK(&from->v6.sin6_addr)
+                        : ntohl(from->v4.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
+    if (view->conf.consul_port == 0 || !is_local ||
+        !zone_names_api(name, hs_conf_datacenter(&view->conf)))
+        return false;
+    while (hs_conf_next_address(&at, ip, &is_optional))
+        if (hs_conf_is_loopback(ip))
+            return zone_find_address(view->topo, ip, e);
+    return false;
+}
+
 static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const union peer *from)
 {
     const struct hs_published *view = r->dns->view;
@@ -68,9 +87,11 @@ static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const
         return HS_DNS_REFUSED;
     if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->dns->now))
         return HS_DNS_SERVFAIL;
-    bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry);
+    bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry) ||
+                  find_own_api(view, name, from, &entry);
     if (view->topo->exclusion == HS_EXCLUDED_REJECTED && !(exists && has_instances(&entry)))
         return HS_DNS_SERVFAIL;
+    r->ttl_s = view->conf.dns_ttl_s;
     r->name_off = LDNS_HEADER_SIZE;
     r->domain_off = LDNS_HEADER_SIZE + q->name_n - ldns_rdf_size(r->dns->domain);
     r->zone_memories = view->conf.service_prefer_zone ? r->dns->zone_memories : NULL;
@@ -98,18 +119,16 @@ static bool stays_on_udp(const struct query *q, size_t reply_max)
 }
 
 /* Repeats the question, which preserves the case of its name. */
-static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, const union peer *from,
+static enum hs_dns_counter answer(struct reply *r, const struct query *q, const union peer *from,
                                   size_t reply_max)
 {
-    struct reply r = {.dns = d,
-                      .out = d->reply,
-                      .type = q->type,
-                      .size_max = size_limit(q, reply_max) - (q->has_edns ? OPT_LEN : 0)};
-    ldns_buffer_write_u16_at(r.out, LDNS_QDCOUNT_OFF, 1);
-    ldns_buffer_write(r.out, q->name, q->name_n);
-    ldns_buffer_write_u16(r.out, q->type);
-    ldns_buffer_write_u16(r.out, q->class);
-    return q->version != 0 ? HS_DNS_NOTIMP : resolve(&r, q, from);
+    r->type = q->type;
+    r->size_max = size_limit(q, reply_max) - (q->has_edns ? OPT_LEN : 0);
+    ldns_buffer_write_u16_at(r->out, LDNS_QDCOUNT_OFF, 1);
+    ldns_buffer_write(r->out, q->name, q->name_n);
+    ldns_buffer_write_u16(r->out, q->type);
+    ldns_buffer_write_u16(r->out, q->class);
+    return q->version != 0 ? HS_DNS_NOTIMP : resolve(r, q, from);
 }
 
 static void put_header(ldns_buffer *out, const uint8_t *query)
@@ -148,9 +167,13 @@ void query_end(struct hs_dns *d)
     hs_lock_release(d->lock);
 }
 
-size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
-                    size_t reply_max)
+size_t query_try(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
+                 size_t reply_max, int64_t since_ms)
 {
+    struct reply r = {.dns = d,
+                      .out = d->reply,
+                      .may_wait =
+                          d->now.ms - since_ms < HOST_WAIT_MS && !atomic_load(&d->is_stopping)};
     /* A reply to a reply could loop between two servers. */
     if (n < LDNS_HEADER_SIZE || LDNS_QR_WIRE(query) != 0) {
         dns_count(d, HS_DNS_DROPPED);
@@ -162,7 +185,7 @@ size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *que
     enum hs_dns_counter code = HS_DNS_FORMERR;
     put_header(d->reply, query);
     if (q.is_question)
-        code = LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(d, &q, from, reply_max)
+        code = LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(&r, &q, from, reply_max)
                                                             : HS_DNS_NOTIMP;
     bool is_bad_version = code == HS_DNS_NOTIMP && q.version != 0;
     uint8_t *header = ldns_buffer_begin(d->reply);
@@ -172,10 +195,20 @@ size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *que
     if (parsed != NULL) /* spares the common query a call into the library */
         ldns_pkt_free(parsed);
     HS_ASSERT(ldns_buffer_position(d->reply) <= reply_max);
+    if (r.waits)
+        return QUERY_WAITS;
     dns_count(d, code);
+    if (r.lacks_address)
+        dns_count(d, HS_DNS_UNRESOLVED);
     if (LDNS_TC_WIRE(header) != 0)
         dns_count(d, HS_DNS_TRUNCATED);
     if (q.type != LDNS_RR_TYPE_SRV && LDNS_ANCOUNT(header) > 1 && stays_on_udp(&q, reply_max))
         header[2] &= (uint8_t)~LDNS_TC_MASK;
     return ldns_buffer_position(d->reply);
+}
+
+size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
+                    size_t reply_max)
+{
+    return query_try(d, from, query, n, reply_max, d->now.ms - HOST_WAIT_MS);
 }

@@ -1,9 +1,9 @@
 /* records.c - writes as many records as fit into a reply.
  *
  * Answers have priority over additional records, and only a missing answer sets the TC bit. Every
- * TTL is 0, because the server is local and a cache would only delay changes. Every name ends in a
- * pointer into the question, so the records are written directly. Building them as ldns objects
- * takes ten allocations each, and more time than all the rest of a query.
+ * name in the zone ends in a pointer into the question, so the records are written directly.
+ * Building them as ldns objects takes ten allocations each, and more time than all the rest of a
+ * query.
  */
 #include "dns_int.h"
 
@@ -34,17 +34,25 @@ static bool begin_record(struct reply *r, ldns_pkt_section section, size_t size)
     return true;
 }
 
-/* Ends the owner with a pointer to that offset, and writes the fields up to the data. */
-static void put_fields(struct reply *r, size_t owner_off, ldns_rr_type type, size_t data_n)
+/* The fields between the owner and the data. The TTL of the SOA record bounds how long a resolver
+ * keeps a negative answer, which would delay a new instance. */
+static void put_type(struct reply *r, ldns_rr_type type, size_t data_n)
 {
     enum { CLASS_OFF = 2, TTL_OFF = 4, DATA_LEN_OFF = 8 };
     uint8_t *fields = ldns_buffer_current(r->out);
-    ldns_buffer_skip(r->out, POINTER_LEN + RECORD_LEN);
-    hs_put16(fields, (uint16_t)(POINTER | owner_off));
-    hs_put16(fields + POINTER_LEN, (uint16_t)type);
-    hs_put16(fields + POINTER_LEN + CLASS_OFF, LDNS_RR_CLASS_IN);
-    hs_put32(fields + POINTER_LEN + TTL_OFF, 0);
-    hs_put16(fields + POINTER_LEN + DATA_LEN_OFF, (uint16_t)data_n);
+    ldns_buffer_skip(r->out, RECORD_LEN);
+    hs_put16(fields, (uint16_t)type);
+    hs_put16(fields + CLASS_OFF, LDNS_RR_CLASS_IN);
+    hs_put32(fields + TTL_OFF, type == LDNS_RR_TYPE_SOA ? 0 : r->ttl_s);
+    hs_put16(fields + DATA_LEN_OFF, (uint16_t)data_n);
+}
+
+/* Ends the owner with a pointer to that offset, and writes the fields up to the data. */
+static void put_fields(struct reply *r, size_t owner_off, ldns_rr_type type, size_t data_n)
+{
+    hs_put16(ldns_buffer_current(r->out), (uint16_t)(POINTER | owner_off));
+    ldns_buffer_skip(r->out, POINTER_LEN);
+    put_type(r, type, data_n);
 }
 
 /* Writes the instance's address, and returns its length: 0 for a host name or for no address. */
@@ -130,6 +138,42 @@ static bool add_address(struct reply *r, ldns_pkt_section section, const struct 
     return true;
 }
 
+static bool is_in_zone(const struct reply *r, const struct target *host)
+{
+    size_t n = ldns_rdf_size(r->dns->domain) - 1; /* without the root */
+    return host->n >= n && strncasecmp((const char *)host->labels + host->n - n,
+                                       (const char *)ldns_rdf_data(r->dns->domain), n) == 0;
+}
+
+/* The addresses of a host name in another zone. An answer follows that name's CNAME record. False
+ * if the reply is full. */
+static bool add_host(struct reply *r, ldns_pkt_section section, const struct zone_entry *e,
+                     const struct hs_instance *in)
+{
+    struct target host;
+    read_target(e, in, &host);
+    const struct host_addresses *all =
+        is_in_zone(r, &host) ? NULL : hosts_find(r, hs_instance_address(e->query.topo, in));
+    size_t owner_n = section == LDNS_SECTION_ANSWER ? POINTER_LEN : host.n + 1;
+    for (uint32_t i = 0; all != NULL && i < all->n; i++) {
+        const struct host_address *a = &all->v[i];
+        ldns_rr_type type = a->len == LDNS_IP4ADDRLEN ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA;
+        if (section == LDNS_SECTION_ANSWER && r->type != type && r->type != LDNS_RR_TYPE_ANY)
+            continue;
+        if (!begin_record(r, section, owner_n + RECORD_LEN + a->len))
+            return false;
+        if (section == LDNS_SECTION_ANSWER) {
+            put_fields(r, r->alias_off, type, a->len);
+        } else {
+            ldns_buffer_write(r->out, host.labels, host.n);
+            ldns_buffer_write_u8(r->out, 0);
+            put_type(r, type, a->len);
+        }
+        ldns_buffer_write(r->out, a->bytes, a->len);
+    }
+    return true;
+}
+
 static bool is_kept(const struct hs_instance *in)
 {
     return in->standing == HS_STANDING_KEPT;
@@ -196,6 +240,10 @@ static bool add_alias(struct reply *r, struct zone_entry *e)
     r->alias_off = ldns_buffer_position(r->out);
     ldns_buffer_write(r->out, host.labels, host.n);
     ldns_buffer_write_u8(r->out, 0);
+    if (!is_in_zone(r, &host)) {
+        add_host(r, LDNS_SECTION_ANSWER, e, first);
+        r->alias_off = 0;
+    }
     return true;
 }
 
@@ -261,7 +309,7 @@ static void add_servers(struct reply *r, struct zone_entry *e)
     w = (struct walk){.entry = e};
     for (const struct hs_instance *in, *last = NULL; (in = next_target(&w)) != NULL; last = in)
         if ((last == NULL || !has_same_target(e, last, in)) &&
-            !add_address(r, LDNS_SECTION_ADDITIONAL, e, in))
+            !(has_host_name(in) ? add_host : add_address)(r, LDNS_SECTION_ADDITIONAL, e, in))
             return;
 }
 

@@ -95,8 +95,19 @@ static void read_query(struct hs_dns *d, struct client *c)
     }
     if (!read_up_to(d, c, TCP_PREFIX_LEN + n))
         return;
+    c->active_ns = hs_clock_ns();
+    c->state = CLIENT_WAITING;
+}
+
+static void answer(struct hs_dns *d, struct client *c)
+{
     query_begin(d);
-    n = query_answer(d, &c->peer, c->query + TCP_PREFIX_LEN, n, REPLY_TCP_MAX);
+    size_t n = query_try(d, &c->peer, c->query + TCP_PREFIX_LEN, ldns_read_uint16(c->query),
+                         REPLY_TCP_MAX, c->active_ns / 1000000);
+    if (n == QUERY_WAITS) {
+        query_end(d);
+        return;
+    }
     c->reply = n > 0 ? hs_alloc(TCP_PREFIX_LEN + n) : NULL;
     if (c->reply != NULL)
         memcpy(c->reply + TCP_PREFIX_LEN, ldns_buffer_begin(d->reply), n);
@@ -108,7 +119,6 @@ static void read_query(struct hs_dns *d, struct client *c)
     ldns_write_uint16(c->reply, (uint16_t)n);
     c->reply_n = TCP_PREFIX_LEN + n;
     c->done_n = 0;
-    c->active_ns = hs_clock_ns();
     c->state = CLIENT_WRITING;
     c->has_asked = true;
 }
@@ -128,6 +138,8 @@ void tcp_serve(struct hs_dns *d, struct client *c)
 {
     if (c->state == CLIENT_READING)
         read_query(d, c);
+    if (c->state == CLIENT_WAITING)
+        answer(d, c);
     if (c->state == CLIENT_WRITING)
         write_reply(d, c);
 }
@@ -135,23 +147,27 @@ void tcp_serve(struct hs_dns *d, struct client *c)
 bool tcp_owes_reply(const struct hs_dns *d)
 {
     for (const struct client *c = d->clients; c < d->clients + d->clients_end; c++)
-        if (c->state == CLIENT_WRITING ||
+        if (c->state == CLIENT_WAITING || c->state == CLIENT_WRITING ||
             (c->state == CLIENT_READING && (!c->has_asked || c->done_n > 0)))
             return true;
     return false;
 }
 
-void tcp_prepare(struct hs_dns *d, struct pollfd *fds)
+bool tcp_prepare(struct hs_dns *d, struct pollfd *fds)
 {
     int64_t idle_ns = hs_clock_ns() - IDLE_S * INT64_C(1000000000);
     uint32_t end = 0;
+    bool waits = false;
     for (uint32_t i = 0; i < d->clients_end; i++) {
         struct client *c = &d->clients[i];
         if (c->state != CLIENT_FREE && c->active_ns < idle_ns)
             evict(d, c);
-        fds[i] = (struct pollfd){.fd = c->state == CLIENT_FREE ? -1 : c->fd,
-                                 .events = c->state == CLIENT_WRITING ? POLLOUT : POLLIN};
+        waits |= c->state == CLIENT_WAITING;
+        fds[i] = (struct pollfd){
+            .fd = c->state == CLIENT_FREE || c->state == CLIENT_WAITING ? -1 : c->fd,
+            .events = c->state == CLIENT_WRITING ? POLLOUT : POLLIN};
         end = c->state == CLIENT_FREE ? end : i + 1;
     }
     d->clients_end = end;
+    return waits;
 }

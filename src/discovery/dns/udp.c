@@ -26,6 +26,15 @@ struct udp_batch {
     uint8_t reply_bytes[BATCH_MAX * REPLY_PRIVATE_MAX]; /* without gaps, to touch few pages */
 };
 
+/* A copy of a query that waits for the look-up of a host name. */
+struct waiting_query {
+    struct waiting_query *next;
+    int fd;
+    int64_t since_ms;
+    struct msghdr header;
+    struct datagram datagram;
+};
+
 struct udp_batch *udp_batch_create(void)
 {
     return hs_reserve(sizeof(struct udp_batch));
@@ -84,16 +93,59 @@ static void prepare(struct udp_batch *b, int n)
     }
 }
 
+/* False without room. The TCP thread answers the query later, so that no other query waits. */
+static bool defer(struct hs_dns *d, int fd, const struct mmsghdr *m, const struct datagram *g)
+{
+    struct waiting_query *w = d->waiting_n < WAITING_MAX ? hs_alloc_raw(sizeof(*w)) : NULL;
+    if (w == NULL)
+        return false;
+    *w = (struct waiting_query){d->waiting, fd, d->now.ms, m->msg_hdr, *g};
+    w->datagram.data.iov_len = m->msg_len;
+    w->header.msg_name = &w->datagram.peer;
+    w->header.msg_iov = &w->datagram.data;
+    w->header.msg_control = w->datagram.control;
+    clear_interface(&w->header);
+    d->waiting = w;
+    if (atomic_fetch_add(&d->waiting_n, 1) == 0)
+        hs_wake_force(&d->news);
+    return true;
+}
+
+void udp_resume(struct hs_dns *d)
+{
+    query_begin(d);
+    for (struct waiting_query **at = &d->waiting, *w; (w = *at) != NULL;) {
+        struct datagram *g = &w->datagram;
+        size_t len =
+            query_try(d, &g->peer, g->query, g->data.iov_len, udp_reply_max(&g->peer), w->since_ms);
+        if (len == QUERY_WAITS) {
+            at = &w->next;
+            continue;
+        }
+        g->data = (struct iovec){ldns_buffer_begin(d->reply), len};
+        if (sendmsg(w->fd, &w->header, MSG_DONTWAIT) < 0)
+            dns_count(d, HS_DNS_DROPPED);
+        *at = w->next;
+        hs_free(w);
+        atomic_fetch_sub(&d->waiting_n, 1);
+    }
+    query_end(d);
+}
+
 /* Returns the number of replies. */
-static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
+static unsigned answer_all(struct hs_dns *d, int fd, struct udp_batch *b, int n)
 {
     uint8_t *end = b->reply_bytes;
     unsigned replies_n = 0;
     query_begin(d);
     for (int i = 0; i < n; i++) {
         struct datagram *g = &b->datagrams[i];
-        size_t len =
-            query_answer(d, &g->peer, g->query, b->queries[i].msg_len, udp_reply_max(&g->peer));
+        size_t query_n = b->queries[i].msg_len, reply_max = udp_reply_max(&g->peer);
+        size_t len = query_try(d, &g->peer, g->query, query_n, reply_max, d->now.ms);
+        if (len == QUERY_WAITS)
+            len = defer(d, fd, &b->queries[i], g)
+                      ? 0
+                      : query_answer(d, &g->peer, g->query, query_n, reply_max);
         if (len == 0)
             continue;
         g->data = (struct iovec){memcpy(end, ldns_buffer_begin(d->reply), len), len};
@@ -136,7 +188,7 @@ void udp_run(struct hs_dns *d, const struct listener *l)
             hs_retry_poll(fds, 2, -1);
         n = receive(b, l->udp);
         if (n >= 0)
-            send_all(d, l->udp, b->replies, answer_all(d, b, n));
+            send_all(d, l->udp, b->replies, answer_all(d, l->udp, b, n));
         else if (n != -EAGAIN)
             hs_retry_pause("receive DNS queries over UDP", -n, -1);
     }

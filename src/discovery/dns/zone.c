@@ -9,6 +9,7 @@
  */
 #include "zone.h"
 
+#include <arpa/inet.h>
 #include <string.h>
 #include <strings.h>
 
@@ -168,4 +169,21 @@ bool zone_find(const struct hs_topo *t, const char *name, const char *datacenter
         return true;
     *e = (struct zone_entry){.query.topo = t, .datacenter = datacenter};
     return strip(name, &n, datacenter) && find(e, name, n);
+}
+
+bool zone_names_api(const char *name, const char *datacenter)
+{
+    static const char api[] = "consul.service";
+    if (strncmp(name, api, strlen(api)) != 0)
+        return false;
+    name += strlen(api);
+    return name[0] == '\0' || (name[0] == '.' && strcasecmp(name + 1, datacenter) == 0);
+}
+
+bool zone_find_address(const struct hs_topo *t, const char *ip, struct zone_entry *e)
+{
+    *e = (struct zone_entry){.query = {.topo = t, .members = &e->literal}};
+    e->literal.is_ipv6 = inet_pton(AF_INET6, ip, e->literal_ipv6) == 1;
+    e->query.members_n = e->literal.is_ipv6 || inet_pton(AF_INET, ip, &e->literal.ipv4) == 1;
+    return e->query.members_n > 0;
 }

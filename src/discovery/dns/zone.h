@@ -32,6 +32,11 @@ static inline bool zone_may_want(const struct zone_entry *e, const struct hs_ins
 bool zone_find(const struct hs_topo *t, const char *name, const char *datacenter,
                struct zone_entry *e);
 
+/* Whether the name is that of the service of the Consul API. */
+bool zone_names_api(const char *name, const char *datacenter);
+/* Makes the numeric address the only candidate. Returns whether it is valid. */
+bool zone_find_address(const struct hs_topo *t, const char *ip, struct zone_entry *e);
+
 enum { ZONE_MEMORIES = 4096 }; /* queries that share a place forget each other's shortages */
 
 /* Chooses among the candidates with an address of that family. `memories` is NULL unless the node

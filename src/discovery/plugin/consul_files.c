@@ -104,14 +104,14 @@ struct discovery_services *discovery_load_services(struct hs_server *s, const st
     services->all.interval_ms = c->services.interval_ms;
     hs_fields_append(fields, hs_fields_of(&c->services.fields));
     if (dir[0] != '\0' &&
-        !hs_consul_load_dir(dir, fields,
+        !hs_consul_load_dir(dir, fields, &services->tls,
                             &(struct hs_consul_dir_report){report, put_node_meta, &l})) {
         hs_free(services);
         return NULL;
     }
     if (!s->conf->consul_register && hs_fields_count(hs_fields_of(fields), "ttl=") > 0)
-        warn(s, "consul-service-dir has a TTL check, to which no program can report without "
-                "'consul-register yes'");
+        warn(s, "consul-service-dir has a TTL check, to which only 'hearsayctl probe' can report "
+                "without 'consul-register yes'");
     return services;
 }
 

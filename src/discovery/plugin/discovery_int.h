@@ -16,6 +16,7 @@ enum { DISCOVERY_WHY_SIZE = 2 * HS_PATH_MAX };
 /* The `service` lines, and what consul-service-dir adds. */
 struct discovery_services {
     struct hs_conf_services all;
+    struct hs_check_tls tls;
     char node_meta[HS_TAGS_SIZE];
     struct discovery_skipped {
         uint32_t n;
@@ -30,7 +31,7 @@ extern struct discovery {
     struct hs_checks *checks; /* NULL until the node has a service, or may get one */
     _Atomic(struct hs_checks *) running_checks; /* `checks`, for other threads */
     struct discovery_services *loaded;          /* from HS_START_OPEN to HS_START_LOAD */
-    uint32_t checks_reader;
+    uint32_t checks_reader, limits_reader;
     struct hs_thread checks_thread, consul_thread, dns_threads[HS_DNS_THREADS_MAX];
     uint32_t dns_threads_n;
 } discovery;
@@ -38,7 +39,16 @@ extern struct discovery {
 extern const struct hs_metric_group discovery_metrics[]; /* metrics.c */
 hs_status_gather discovery_gather;                       /* health.c */
 
+extern const struct hs_subcommand discovery_commands[]; /* commands.c */
+
+/* older_members.c. A member that may know only the narrow limits, or NULL. Visits every member. */
+const struct hs_topo_node *discovery_older_member(const struct hs_topo *t);
+/* For hs_registry_conf, with the server as the context. */
+const char *discovery_why_narrow(void *server, bool is_wide);
+
 /* ports.c */
+/* Whether the Consul API listens beyond loopback. */
+bool discovery_may_announce_api(const struct hs_conf *c);
 void discovery_add_needs(const struct hs_conf *c, struct hs_plugin_needs *sum);
 int discovery_open(struct hs_server *s);
 void discovery_log_ports(const struct hs_conf *c);

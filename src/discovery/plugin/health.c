@@ -12,6 +12,23 @@ struct discovery_facts {
     struct hs_registry_contest contest;
 };
 
+/* A member of an older release has joined, or this node has started with so many instances. */
+static void judge_width(const struct hs_health_facts *f, struct hs_health_report *r)
+{
+    const struct hs_listing *own = f->topo->is_fleet ? hs_topo_listing(f->topo, 0) : NULL;
+    const struct hs_topo_node *older =
+        own != NULL && !hs_definitions_are_narrow(own->definitions->fields)
+            ? discovery_older_member(f->topo)
+            : NULL;
+    if (older != NULL)
+        hs_health_add_cause(
+            f, r, HS_HEALTH_DEFINITION_SKIPPED, NULL,
+            "Upgrade the older members, or deregister instances here",
+            "members of release 2.0.0 or older, such as %.64s, do not get this node's instances, "
+            "because they accept only 64 instances, 128 checks and 60 KiB of definitions",
+            older->nodename);
+}
+
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,
                   struct hs_health_report *r)
 {
@@ -33,6 +50,8 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
                             "Shorten node_meta, or delete a tag with 'hearsayctl tag del'",
                             "the other tags leave no room for %u of the entries of node_meta",
                             crowded_n);
+    else
+        judge_width(f, r);
     if (own->overflow[0] != '\0')
         hs_health_add_cause(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
     if (own->refusal[0] != '\0')

@@ -35,6 +35,9 @@ static bool create_checks(struct hs_server *s)
         .ctx = s,
         .progress = discovery.consul != NULL ? hs_consul_wake(discovery.consul) : NULL,
         .replaces_on_reuse = s->conf->replace_on_reuse,
+        .why_narrow = discovery_why_narrow,
+        .api_bind = s->conf->consul_bind,
+        .api_port = discovery_may_announce_api(s->conf) ? s->conf->consul_port : 0,
         .stem = hs_conf_is_fleet(s->conf) ? s->conf->cluster_config_file : NULL};
     return discovery.checks != NULL || (discovery.checks = hs_checks_create(&conf)) != NULL;
 }
@@ -53,17 +56,20 @@ static bool start_checks(struct hs_server *s)
                                   discovery.checks) == HS_EXIT_OK;
 }
 
-static struct hs_registry_change load(const struct hs_conf_services *services)
+static struct hs_registry_change load(const struct discovery_services *services)
 {
-    return hs_registry_configure(hs_checks_registry(discovery.checks), &services->fields,
-                                 services->interval_ms);
+    struct hs_registry_change change = hs_registry_configure(
+        hs_checks_registry(discovery.checks), &services->all.fields, services->all.interval_ms);
+    if (change.why == NULL && !hs_checks_set_tls(discovery.checks, &services->tls))
+        change.why = "out of memory";
+    return change;
 }
 
-static int build(struct hs_server *s, const struct hs_conf_services *services)
+static int build(struct hs_server *s, const struct discovery_services *services)
 {
     char why[HS_PATH_MAX + 256];
-    if (services->fields.n == 0 && !s->conf->consul_register &&
-        s->conf->consul_service_dir[0] == '\0')
+    if (services->all.fields.n == 0 && !s->conf->consul_register &&
+        !discovery_may_announce_api(s->conf) && s->conf->consul_service_dir[0] == '\0')
         return HS_EXIT_OK;
     if (!create_checks(s))
         return hs_server_fail(s, HS_EXIT_REFUSED,
@@ -93,18 +99,18 @@ static int build(struct hs_server *s, const struct hs_conf_services *services)
 
 int discovery_load(struct hs_server *s)
 {
-    int code = build(s, &discovery.loaded->all);
+    int code = build(s, discovery.loaded);
     hs_free(discovery.loaded);
     discovery.loaded = NULL;
     return code;
 }
 
 /* The thread starts with the first service. */
-static const char *configure(struct hs_server *s, const struct hs_conf_services *services)
+static const char *configure(struct hs_server *s, const struct discovery_services *services)
 {
-    struct hs_fields f = hs_fields_of(&services->fields);
+    struct hs_fields f = hs_fields_of(&services->all.fields);
     size_t n = 0;
-    if (discovery.checks == NULL && services->fields.n == 0)
+    if (discovery.checks == NULL && services->all.fields.n == 0)
         return NULL;
     if (!create_checks(s) || !start_checks(s))
         return "the thread for the checks cannot start";
@@ -124,7 +130,7 @@ void discovery_reload(struct hs_server *s, const struct hs_conf *written,
         return;
     const struct hs_conf *c = written != NULL ? written : s->conf;
     struct discovery_services *services = discovery_load_services(s, c, why, sizeof(why));
-    const char *wrong = services != NULL ? configure(s, &services->all) : why;
+    const char *wrong = services != NULL ? configure(s, services) : why;
     if (wrong == NULL)
         discovery_adopt_files(s, services);
     hs_free(services);

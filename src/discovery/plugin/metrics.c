@@ -35,6 +35,9 @@ static const struct hs_metric dns_rows[] = {
     HS_COUNTER("hearsay_dns_overflowed_total", "", "", "overflowed", 0,
                "DNS queries that the kernel dropped from a full UDP receive buffer. A kept socket "
                "keeps its count over a restart."),
+    HS_COUNTER("hearsay_dns_unresolved_total", "", "", "unresolved", 0,
+               "DNS replies that lack the address of an instance's host name, because its look-up "
+               "has failed, is late, or has found no room."),
     HS_COUNTER("hearsay_dns_truncated_total", "", "", "truncated", 0,
                "DNS replies that had no room for all instances."),
     HS_COUNTER(

@@ -133,6 +133,7 @@ static void explain(struct hs_server *s, struct hs_conf_workload *w, char *omitt
 }
 
 const struct hs_plugin hs_discovery_plugin = {
+    .commands = discovery_commands,
     .metrics = discovery_metrics,
     .health = discovery_gather,
     .add_needs = discovery_add_needs,

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 enum {
-    READERS = 4, /* the checks, DNS, the Consul API and its renderer */
-    FDS_DNS = HS_DNS_CLIENTS_MAX + 2 * HS_DNS_BIND_MAX + 2,
+    READERS = 5, /* the checks, their limits, DNS, the Consul API and its renderer */
+    FDS_DNS = HS_DNS_CLIENTS_MAX + 2 * HS_DNS_BIND_MAX + 3,
     FDS_PER_CHECK = 3,       /* the socket, and a pair for a name's look-up */
     CONSUL_CLIENTS_MIN = 64, /* consul-port has more connections if the limit allows */
     FDS_CONSUL = CONSUL_CLIENTS_MIN + HS_DNS_BIND_MAX + 4,
@@ -25,13 +25,27 @@ static uint32_t threads_of(const struct hs_conf *c, bool has_checks)
     return n;
 }
 
+bool discovery_may_announce_api(const struct hs_conf *c)
+{
+    char ip[HS_IP_LEN];
+    bool is_optional;
+    for (const char *at = c->consul_bind;
+         c->consul_port != 0 && hs_conf_next_address(&at, ip, &is_optional);)
+        if (!hs_conf_is_loopback(ip))
+            return true;
+    return false;
+}
+
 void discovery_add_needs(const struct hs_conf *c, struct hs_plugin_needs *sum)
 {
     bool may_grow = c->consul_register || c->consul_service_dir[0] != '\0';
-    size_t checks_n =
-        may_grow ? HS_CHECKS_MAX : hs_fields_count(hs_fields_of(&c->services.fields), "check=");
+    size_t checks_n = hs_fields_count(hs_fields_of(&c->services.fields), "check=");
+    if (may_grow) { /* few members have more checks, so those lower no other setting */
+        checks_n = (size_t)hs_max((int64_t)checks_n, HS_NARROW_CHECKS_MAX);
+        sum->optional_fds += FDS_PER_CHECK * (uint32_t)(HS_CHECKS_MAX - checks_n);
+    }
     sum->readers += READERS;
-    sum->threads += threads_of(c, checks_n > 0);
+    sum->threads += threads_of(c, checks_n > 0 || discovery_may_announce_api(c));
     sum->fds += FDS_PER_CHECK * (uint32_t)checks_n;
     if (c->dns_port != 0)
         sum->fds += FDS_DNS;
@@ -120,6 +134,7 @@ static int listen_consul(struct hs_server *s)
 int discovery_open(struct hs_server *s)
 {
     discovery.checks_reader = hs_server_readers(s, 1);
+    discovery.limits_reader = hs_server_readers(s, 1);
     int code = listen_dns(s);
     if (code == HS_EXIT_OK)
         code = listen_consul(s);

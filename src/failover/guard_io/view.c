@@ -39,7 +39,7 @@ static bool take_settings(struct hs_guard_io *p, const struct hs_published *own,
         p->settings.node_timeout_ms == servers->conf.node_timeout_ms)
         return false;
     p->users_n += !has_same_credentials(&p->settings, &own->conf);
-    p->settings = own->conf;
+    hs_conf_copy(&p->settings, &own->conf);
     p->settings.node_timeout_ms = servers->conf.node_timeout_ms;
     p->settings_n = own->conf_n;
     p->trust.is_stale = true;

@@ -38,7 +38,7 @@ struct hs_monitor *hs_monitor_create(const struct hs_monitor_conf *conf)
     m->wiring = *conf;
     m->now = hs_clock();
     m->started_at = m->now.mono;
-    m->own.conf = *conf->conf;
+    hs_conf_copy(&m->own.conf, conf->conf);
     m->own.started_ms = m->now.wall.ms;
     m->own.started_at = m->now.mono;
     hs_prng_seed(&m->panel.random, seed); /* guards are to choose different servers */

@@ -50,7 +50,7 @@ static bool commit(void *p, size_t n)
 static bool create_core(struct hs_owner *o, const struct hs_owner_conf *conf)
 {
     struct hs_core_conf core_conf;
-    hs_owner_core_conf(&conf->conf, &core_conf);
+    hs_owner_core_conf(conf->conf, &core_conf);
     void *mem = hs_reserve_uncommitted(hs_core_size(&conf->core));
     if (mem == NULL)
         return false;
@@ -103,7 +103,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
 {
     HS_ASSERT(conf->reactors > 0 && conf->reactors <= HS_REACTORS_MAX);
     HS_ASSERT(conf->core.links_max % conf->reactors == 0);
-    HS_ASSERT(!conf->conf.inline_reactor || conf->reactors == 1);
+    HS_ASSERT(!conf->conf->inline_reactor || conf->reactors == 1);
     HS_ASSERT(conf->shutdown != NULL);
 
     struct hs_owner *o = hs_reserve(sizeof(*o));
@@ -114,7 +114,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->tls = conf->tls;
     o->store = conf->store;
     o->snapshot = conf->snapshot;
-    o->wake = conf->conf.inline_reactor ? hs_net_port(conf->net, 0).wake : conf->wake;
+    o->wake = conf->conf->inline_reactor ? hs_net_port(conf->net, 0).wake : conf->wake;
     o->published = conf->published;
     o->followed = conf->followed;
     o->take_routine = conf->take_routine;
@@ -126,7 +126,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->moved_ctx = conf->moved_ctx;
     o->missed = conf->missed;
     o->missed_ctx = conf->missed_ctx;
-    hs_conf_copy(&o->conf, &conf->conf);
+    hs_conf_copy(&o->conf, conf->conf);
     o->answers_end = &o->answers;
     o->publishes_end = &o->publishes;
     owner_look_at_clocks(o);

@@ -75,7 +75,7 @@ void owner_adopt_conf(struct hs_owner *o, struct hs_request *req)
     if (req->keys != NULL)
         hs_tls_adopt(o->tls, req->keys);
     req->keys = NULL;
-    o->conf = *req->conf;
+    hs_conf_copy(&o->conf, req->conf);
     o->conf_n++;
     owner_review_links(o);
     o->published_stale = true;

@@ -6,10 +6,13 @@
  * also holds for definitions that have been replaced, because a distant asker is always behind.
  *
  * A first attempt names the member's last definitions as a base, and may get a delta. A later
- * attempt names no base.
+ * attempt names no base. Long definitions come in parts. The asker requests each part after the
+ * last, so that a link queues no more than for short definitions.
  *
  * With 256 MiB of definitions stored, a reply is dropped, and
  * hearsay_owner_definitions_refused_total counts it.
+ *
+ * Length: the states of an entry belong together with the messages that change them.
  */
 #include "topo_builder_int.h"
 
@@ -29,15 +32,19 @@ enum {
     KEEP_MS = 10000, /* slower members may still ask for replaced definitions */
 };
 
+enum { BASE_LEN = 8, WISH_LEN = BASE_LEN + 4 }; /* a request may have a base, and then an offset */
+
 struct asker {
     struct hs_link link;
     uint64_t base; /* 0: none */
+    uint32_t from; /* the offset of the wanted part */
 };
 
 struct request {
     struct hs_node_id member; /* whose summary has the hash */
     bool is_shared;           /* other members have the same hash */
     uint64_t base;
+    struct hs_buffer parts; /* that have arrived */
     uint32_t attempts_n, askers_n;
     int64_t asked_ms, due_ms, relays_until_ms;
     struct asker askers[ASKERS_MAX];
@@ -67,10 +74,18 @@ static size_t size_of(const struct hs_definitions *d)
     return (size_t)(d->fields.end - (const char *)d);
 }
 
+static void free_request(struct stored *e)
+{
+    if (e->request != NULL)
+        hs_buffer_free(&e->request->parts);
+    hs_free(e->request);
+    e->request = NULL;
+}
+
 static void destroy(struct stored *e)
 {
     hs_definitions_drop(e->definitions);
-    hs_free(e->request);
+    free_request(e);
     hs_free(e);
 }
 
@@ -194,9 +209,11 @@ static void answer(struct hs_topo_builder *v, const struct stored *e,
 {
     const struct hs_definitions *base = fetching_find(&v->store, to.base);
     struct hs_fields f = e->definitions->fields;
-    struct hs_field_buffer delta;
-    if (base != NULL && hs_deltas_write(&delta, base, e->definitions))
-        f = hs_fields_of(&delta);
+    if ((base != NULL && hs_deltas_write(&v->store.scratch, base, e->definitions)) ||
+        (f.end - f.p > HS_DEFINITIONS_PART_MAX && hs_parts_write(&v->store.scratch, f, to.from)))
+        f = hs_fields_of(&v->store.scratch);
+    else if (f.end - f.p > HS_DEFINITIONS_PART_MAX)
+        return;
     if (v->conf.may_step(v->conf.ctx))
         command(v, HS_CMD_DEFINITIONS_SEND, member, false,
                 (struct hs_definitions_message){.hash = e->hash,
@@ -208,7 +225,8 @@ static void answer(struct hs_topo_builder *v, const struct stored *e,
 static void take_request(struct hs_topo_builder *v, struct hs_link from, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
-    struct asker asker = {from, item->data_len >= sizeof(asker.base) ? hs_get64(item->data) : 0};
+    struct asker asker = {from, item->data_len >= BASE_LEN ? hs_get64(item->data) : 0,
+                          item->data_len >= WISH_LEN ? hs_get32(item->data + BASE_LEN) : 0};
     struct hs_node_id member;
     memcpy(member.hex, item->id, HS_ID_LEN);
     if (e == NULL && hs_core_has_member(v->conf.core, &member))
@@ -238,12 +256,22 @@ static bool take_reply(struct hs_topo_builder *v, const struct hs_item *item)
     if (e == NULL || e->definitions != NULL)
         return false;
     const struct hs_definitions *base = fetching_find(&v->store, hs_deltas_base(f));
-    struct hs_field_buffer whole;
-    if (base != NULL && hs_deltas_apply(&whole, base->fields, f))
-        f = hs_fields_of(&whole); /* any other delta fails the check */
+    struct request *r = e->request;
+    enum hs_parts_step step = hs_parts_take(&r->parts, f);
+    if (step == HS_PARTS_MORE) {
+        r->attempts_n = 0;
+        r->due_ms = v->store.due_ms = v->now_ms;
+    }
+    if (step == HS_PARTS_MORE || step == HS_PARTS_IGNORED)
+        return false;
+    if (step == HS_PARTS_DONE)
+        f = (struct hs_fields){r->parts.p, r->parts.p + r->parts.n};
+    else if (base != NULL && hs_deltas_apply(&v->store.scratch, base->fields, f))
+        f = hs_fields_of(&v->store.scratch); /* any other delta fails the check */
     bool is_valid =
         v->store.bytes < HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
     struct hs_definitions *d = is_valid ? hs_definitions_create(f) : NULL;
+    r->parts.n = 0;
     if (d != NULL && d->hash == e->hash) {
         fill(v, e, d);
         return e->waiters_n > 0;
@@ -283,13 +311,16 @@ static void send_request(struct hs_topo_builder *v, const struct stored *e)
     const struct request *r = e->request;
     uint32_t attempt = (r->attempts_n - 1) % HS_DEFINITIONS_ATTEMPTS;
     bool has_base = r->attempts_n == 1 && fetching_find(&v->store, r->base) != NULL;
-    uint8_t base[sizeof(r->base)];
-    hs_put64(base, r->base);
+    uint8_t wish[WISH_LEN];
+    hs_put64(wish, r->parts.n == 0 ? r->base : 0);
+    hs_put32(wish + BASE_LEN, (uint32_t)r->parts.n);
     command(v, HS_CMD_DEFINITIONS_ASK, &r->member, false,
             (struct hs_definitions_message){.hash = e->hash,
                                             .attempt = attempt,
-                                            .fields = base,
-                                            .fields_n = has_base ? sizeof(base) : 0});
+                                            .fields = wish,
+                                            .fields_n = r->parts.n > 0 ? WISH_LEN
+                                                        : has_base     ? BASE_LEN
+                                                                       : 0});
 }
 
 /* Only this node's own need repeats a request. The askers repeat theirs. */
@@ -328,8 +359,7 @@ static void end_request(struct hs_topo_builder *v, struct stored *e)
                 (struct hs_definitions_message){.hash = e->hash});
     for (uint32_t i = 0; i < r->askers_n; i++)
         answer(v, e, &r->member, r->askers[i]);
-    hs_free(r);
-    e->request = NULL;
+    free_request(e);
     e->used_ms = v->now_ms;
     e->next = s->held;
     s->held = e;

@@ -28,6 +28,7 @@ struct store {
     uint32_t wanted_n;
     uint64_t refused_n;
     int64_t due_ms, swept_ms; /* due_ms is 0 if nothing is due */
+    struct hs_field_buffer scratch;
 };
 
 /* The wait for the instances of the first member list. */

@@ -8,6 +8,9 @@
 
 enum { EDITS_MIN = 32 };
 
+_Static_assert(HS_INSTANCES_MAX <= UINT8_MAX + 1, "an index fits");
+_Static_assert(HS_STANDING_DOWN == 7, "the last standing is the mask of its three bits");
+
 static void add_edit(struct update *u, struct edit e)
 {
     if (u->edits_n == u->edits_max) {
@@ -79,9 +82,20 @@ static void add_definition(struct hs_catalog *c, struct edit *e, const struct hs
     }
 }
 
-/* Leaves out the instances whose bit is set in `unchanged`. */
+/* Whether the instance has kept its index, its definition and its results. */
+static bool is_unchanged(const struct hs_listing *a, const struct hs_listing *b, uint32_t i)
+{
+    if (a == NULL || b == NULL || i >= a->definitions->n || i >= b->definitions->n)
+        return false;
+    const struct hs_definition *d = &a->definitions->v[i], *e = &b->definitions->v[i];
+    return (d == e || hs_fields_equal(d->fields, e->fields)) &&
+           memcmp(a->results + d->first_check, b->results + e->first_check,
+                  d->checks_n * sizeof(a->results[0])) == 0;
+}
+
+/* Leaves out the instances that the listing `other` has unchanged. That listing may be NULL. */
 static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added,
-                           uint64_t unchanged)
+                           const struct hs_listing *other)
 {
     const struct hs_topo_node *n = &t->nodes[node];
     const struct hs_listing *l = hs_topo_listing(t, node);
@@ -95,12 +109,12 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
     member = hash_text(hash_text(member, catalog_zone(n)), hs_self_report_of(n).release);
     for (uint32_t i = 0; l != NULL ? i < l->definitions->n : hs_services_next(&at, &s);
          i++, line = at) {
-        if ((unchanged >> i & 1) != 0 || (l != NULL && !hs_catalog_instance_at(t, node, i, &s)))
+        if (is_unchanged(l, other, i) || (l != NULL && !hs_catalog_instance_at(t, node, i, &s)))
             continue;
         in.port = s.port;
-        in.index = i % HS_INSTANCES_MAX;
+        in.index = (uint8_t)i;
         in.result = s.result;
-        in.standing = (uint8_t)catalog_standing(n, s.result);
+        in.standing = catalog_standing(n, s.result) & HS_STANDING_DOWN;
         uint64_t own = (uint64_t)in.standing << 32 | (uint64_t)in.result << 16 | in.port;
         struct edit e = {.service = line,
                          .digest = hs_wire_mix(member, own),
@@ -139,29 +153,6 @@ static bool is_same_host(const struct hs_topo_node *a, const struct hs_topo_node
            catalog_member_standing(a) == catalog_member_standing(b);
 }
 
-/* A bit for each instance that has kept its index, its definition and its results. */
-static uint64_t find_unchanged(const struct update *u, uint32_t node)
-{
-    _Static_assert(HS_INSTANCES_MAX <= 64, "each instance has a bit");
-    const struct hs_topo_node *was = &u->before->nodes[node], *is = &u->after->nodes[node];
-    const struct hs_listing *a = hs_topo_listing(u->before, node);
-    const struct hs_listing *b = hs_topo_listing(u->after, node);
-    uint64_t bits = 0;
-    if (!is_same_host(was, is))
-        return 0;
-    if (a == b && (a != NULL || strcmp(hs_topo_services(was), hs_topo_services(is)) == 0))
-        return UINT64_MAX;
-    for (uint32_t i = 0; a != NULL && b != NULL && i < a->definitions->n && i < b->definitions->n;
-         i++) {
-        const struct hs_definition *d = &a->definitions->v[i], *e = &b->definitions->v[i];
-        if ((d == e || hs_fields_equal(d->fields, e->fields)) &&
-            memcmp(a->results + d->first_check, b->results + e->first_check,
-                   d->checks_n * sizeof(a->results[0])) == 0)
-            bits |= UINT64_C(1) << i;
-    }
-    return bits;
-}
-
 void catalog_edit_member(struct update *u, uint32_t node)
 {
     const struct hs_topo *before = u->before, *after = u->after;
@@ -170,13 +161,17 @@ void catalog_edit_member(struct update *u, uint32_t node)
                    memcmp(&before->nodes[node].id, &after->nodes[node].id, HS_ID_LEN) == 0 &&
                    strcmp(hs_catalog_address(before, node), hs_catalog_address(after, node)) == 0 &&
                    strcmp(before->nodes[node].nodename, after->nodes[node].nodename) == 0;
-    uint64_t unchanged = is_same ? find_unchanged(u, node) : 0;
-    if (unchanged == UINT64_MAX)
+    bool is_alike = is_same && is_same_host(&before->nodes[node], &after->nodes[node]);
+    const struct hs_listing *a = is_alike ? hs_topo_listing(before, node) : NULL;
+    const struct hs_listing *b = is_alike ? hs_topo_listing(after, node) : NULL;
+    if (is_alike && a == b &&
+        (a != NULL || strcmp(hs_topo_services(&before->nodes[node]),
+                             hs_topo_services(&after->nodes[node])) == 0))
         return;
     if (was)
-        edit_instances(u, before, node, false, unchanged);
+        edit_instances(u, before, node, false, b);
     if (is)
-        edit_instances(u, after, node, true, unchanged);
+        edit_instances(u, after, node, true, a);
     if (was && !is_same)
         edit_names(u, before, node, false);
     if (is && !is_same)

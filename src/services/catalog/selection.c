@@ -212,7 +212,7 @@ enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs
                                         const struct hs_service *s)
 {
     static const struct hs_catalog_service none;
-    struct hs_instance in = {.standing = (uint8_t)catalog_standing(n, s->result)};
+    struct hs_instance in = {.standing = catalog_standing(n, s->result) & HS_STANDING_DOWN};
     const struct hs_catalog_service *service =
         catalog_is_fallback((enum hs_standing)in.standing) ? hs_catalog_find(t, s->name) : NULL;
     return hs_instance_state(service != NULL ? service : &none, &in);

@@ -8,14 +8,13 @@
 #include <string.h>
 
 #define ALNUM "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-#define NODE_LIMIT "a node is limited to "
 
-enum { HOST_MAX = 253, META_KEY_MAX = 128 }; /* as in DNS; as in Consul */
-enum { KEY_DISTANCES = 1 << 23 };            /* that hs_definition has bits for */
+enum { HOST_MAX = 253, META_KEY_MAX = 128 };              /* as in DNS; as in Consul */
+enum { KEY_DISTANCES = 1 << 21, FIRST_CHECKS = 1 << 10 }; /* that hs_definition has bits for */
 
 _Static_assert(HS_DEFINITIONS_MAX + HS_INSTANCES_MAX * HS_SERVICE_NAME_SIZE < KEY_DISTANCES,
                "every key is within reach of its name");
-_Static_assert(HS_CHECKS_MAX <= UINT8_MAX, "first_check fits");
+_Static_assert((int)HS_CHECKS_MAX < (int)FIRST_CHECKS, "first_check fits");
 
 static bool consists_of(const char *text, const char *allowed, size_t n_max)
 {
@@ -104,7 +103,7 @@ static const char *check_labels(struct hs_fields instance, size_t *member_n)
     if (n > HS_INSTANCE_LABELS_MAX)
         return "an instance is limited to 4 KiB (4096 bytes) of Tags and Meta";
     if (*member_n > HS_MEMBER_LABELS_MAX)
-        return NODE_LIMIT "32 KiB (32768 bytes) of Tags and Meta";
+        return HS_NODE_LIMIT "128 KiB (131072 bytes) of Tags and Meta";
     return NULL;
 }
 
@@ -120,18 +119,25 @@ static bool is_public(const char *field)
     return false;
 }
 
+static bool has_more_public(struct hs_fields f, ptrdiff_t max)
+{
+    if (f.end - f.p <= max)
+        return false;
+    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
+        max -= is_public(field) ? f.p - field : 0;
+    return max < 0;
+}
+
 static const char *check_fields(struct hs_fields f)
 {
-    size_t public_n = 0;
     if (f.p < f.end && (f.end[-1] != '\0' || strncmp(f.p, "service=", strlen("service=")) != 0))
         return "the fields must start with a service, and must be terminated";
-    bool is_long = f.end - f.p > HS_DEFINITIONS_PUBLIC_MAX;
-    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;) {
+    struct hs_fields rest = f;
+    for (const char *field; (field = hs_fields_next(&rest, "")) != NULL;)
         if (!is_text(field, hs_utf8_len))
             return "every value must be UTF-8";
-        public_n += is_long && is_public(field) ? strlen(field) + 1 : 0;
-    }
-    return public_n > HS_DEFINITIONS_PUBLIC_MAX ? NODE_LIMIT "60 KiB of definitions" : NULL;
+    return has_more_public(f, HS_DEFINITIONS_PUBLIC_MAX) ? HS_NODE_LIMIT "240 KiB of definitions"
+                                                         : NULL;
 }
 
 /* Adds an ID to the n IDs in the array, unless it is there already. */
@@ -150,7 +156,7 @@ const char *hs_definitions_check_ids(struct hs_fields f)
     size_t n = 0;
     for (const char *id; (id = hs_fields_next(&f, "check=")) != NULL;) {
         if (n == HS_CHECKS_MAX)
-            return NODE_LIMIT "128 Checks";
+            return HS_NODE_LIMIT "512 Checks";
         if (!is_id(id, HS_CHECK_ID_SIZE))
             return "a CheckID must have 1 to 271 bytes of printable text";
         if (!add_unique(ids, &n, id))
@@ -166,7 +172,7 @@ const char *hs_definitions_check(struct hs_fields f)
     struct hs_definition d;
     for (struct hs_fields rest = f, one; why == NULL && hs_fields_shift(&rest, "service=", &one);) {
         if (n == HS_INSTANCES_MAX)
-            return NODE_LIMIT "64 instances of services";
+            return HS_NODE_LIMIT "256 instances of services";
         why = hs_definition_read(one, &d);
         why = why != NULL ? why : check_labels(one, &labels_n);
         for (struct hs_fields check; why == NULL && hs_fields_shift(&one, "check=", &check);)
@@ -177,14 +183,26 @@ const char *hs_definitions_check(struct hs_fields f)
     return why != NULL ? why : hs_definitions_check_ids(f);
 }
 
+bool hs_definitions_are_narrow(struct hs_fields f)
+{
+    enum { NARROW_LABELS_MAX = 32 << 10 };
+    size_t n = 0, labels_n = 0;
+    for (struct hs_fields rest = f, one; hs_fields_shift(&rest, "service=", &one); n++)
+        if (f.end - f.p > NARROW_LABELS_MAX)
+            check_labels(one, &labels_n);
+    return n <= HS_NARROW_INSTANCES_MAX && labels_n <= NARROW_LABELS_MAX &&
+           hs_fields_count(f, "check=") <= HS_NARROW_CHECKS_MAX &&
+           f.end - f.p <= HS_NARROW_DEFINITIONS_MAX && !has_more_public(f, HS_DEFINITIONS_PART_MAX);
+}
+
 bool hs_definitions_is_full(const char *why)
 {
-    return why != NULL && strncmp(why, NODE_LIMIT, strlen(NODE_LIMIT)) == 0;
+    return why != NULL && strncmp(why, HS_NODE_LIMIT, strlen(HS_NODE_LIMIT)) == 0;
 }
 
 const char *hs_definitions_check_buffer(const struct hs_field_buffer *b)
 {
-    return b->is_full ? NODE_LIMIT "96 KiB of definitions with their checks"
+    return b->is_full ? HS_NODE_LIMIT "384 KiB of definitions with their checks"
                       : hs_definitions_check(hs_fields_of(b));
 }
 
@@ -277,7 +295,7 @@ struct hs_definitions *hs_definitions_create(struct hs_fields f)
             d->key_distance = (unsigned)(d->name - keys) % KEY_DISTANCES;
             keys = put_key(keys, d->name);
         }
-        d->first_check = (uint8_t)all->checks_n;
+        d->first_check = all->checks_n % FIRST_CHECKS;
         all->checks_n += d->checks_n;
     }
     return all;

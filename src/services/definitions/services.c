@@ -4,11 +4,7 @@
 #include "hearsay/base.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 #include <string.h>
-
-/* In a summary, a result has two characters from '0' on, with five bits each. */
-enum { HASH_LEN = 16, RESULT_BITS = 5, RESULT_BASE = 1 << RESULT_BITS };
 
 bool hs_services_is_label(const char *p, size_t n)
 {
@@ -61,32 +57,6 @@ bool hs_services_at(const char *list, uint32_t index, struct hs_service *s)
         if (index-- == 0)
             return true;
     return false;
-}
-
-bool hs_services_read_summary(const char *text, struct hs_services_summary *s)
-{
-    if (!hs_services_is_summary(text++) || strspn(text, "0123456789abcdef") < HASH_LEN)
-        return false;
-    s->hash = 0;
-    for (int i = 0; i < HASH_LEN; i++, text++)
-        s->hash = s->hash << 4 | (uint64_t)(*text <= '9' ? *text - '0' : *text - 'a' + 10);
-    for (s->n = 0; *text != '\0'; text += 2) {
-        unsigned high = (unsigned)(text[0] - '0'), low = (unsigned)(text[1] - '0');
-        if (s->n == HS_CHECKS_MAX || high >= RESULT_BASE || low >= RESULT_BASE)
-            return false;
-        s->results[s->n++] = (uint16_t)(high << RESULT_BITS | low);
-    }
-    return true;
-}
-
-void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_services_summary *s)
-{
-    text += snprintf(text, HS_SERVICES_SIZE, "#%016" PRIx64, s->hash);
-    for (uint32_t i = 0; i < s->n; i++) {
-        *text++ = (char)('0' + (s->results[i] >> RESULT_BITS));
-        *text++ = (char)('0' + s->results[i] % RESULT_BASE);
-    }
-    *text = '\0';
 }
 
 const char *hs_services_in_wire(const char *p, size_t size)
@@ -145,6 +115,7 @@ const char *hs_services_error(uint16_t result, char buf[HS_CHECK_ERROR_SIZE])
         [HS_CHECK_WORSENS] = "the latest checks have failed",
         [HS_CHECK_NOT_SERVING] = "the gRPC server does not report SERVING",
         [HS_CHECK_NOT_GRPC] = "the reply is not a gRPC health status",
+        [HS_CHECK_UNNAMED] = "the check fails; 'hearsayctl checks' on its member may say why",
         [HS_CHECK_GRPC_429] = "HTTP status 429 in place of a gRPC health status",
     };
     if (result < sizeof(texts) / sizeof(texts[0]))

@@ -14,6 +14,12 @@ struct hs_beat *hs_beats_find(struct hs_beats *all, const char *check_id)
     return NULL;
 }
 
+void beats_copy(struct hs_beats *to, const struct hs_beats *from)
+{
+    to->n = from->n;
+    memcpy(to->v, from->v, from->n * sizeof(from->v[0]));
+}
+
 struct hs_beat *beats_find_target(struct hs_beats *all, uint64_t target)
 {
     for (struct hs_beat *b = all->v; b < all->v + all->n; b++)
@@ -41,12 +47,14 @@ static void resume(struct hs_registry *r, struct hs_beat *b, bool is_registered,
 
 bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *registered)
 {
-    struct hs_beats next = {.n = 0};
+    struct hs_beats next;
     int64_t now = hs_clock().mono.ms;
     bool has_new_ttl = false;
+    next.n = 0;
     for (struct hs_fields rest = all, section; hs_fields_shift(&rest, "service=", &section);) {
         struct hs_fields instance;
-        if (!sections_find_instance(all, hs_fields_get(section, "id=", ""), &instance))
+        if (!sections_is_attachment(section) ||
+            !sections_find_instance(all, hs_fields_get(section, "id=", ""), &instance))
             instance = section;
         for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);) {
             const char *id = hs_fields_get(check, "check=", "");
@@ -66,7 +74,7 @@ bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *regist
             has_new_ttl = has_new_ttl || (b->ttl_ms != 0 && (old == NULL || !r->has_started));
         }
     }
-    r->beats = next;
+    beats_copy(&r->beats, &next);
     return has_new_ttl;
 }
 

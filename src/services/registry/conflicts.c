@@ -20,7 +20,7 @@ struct candidate {
 /* Returns NULL, or takes back what follows the offset `start` and returns why it cannot stay. */
 static const char *keep_if_valid(struct hs_registry *r, uint32_t start)
 {
-    const char *why = sections_check(&r->scratch, &r->composition);
+    const char *why = limits_check(r);
     if (why != NULL) {
         r->scratch.n = start;
         r->scratch.is_full = false;

@@ -6,6 +6,7 @@
 static struct hs_definitions *create_public(struct hs_registry *r)
 {
     struct hs_fields all = hs_fields_of(&r->composition.instances);
+    uint32_t size_max = r->limits.is_wide ? HS_DEFINITIONS_PUBLIC_MAX : HS_DEFINITIONS_PART_MAX;
     hs_fields_clear(&r->scratch);
     for (struct hs_fields rest = all, f;
          r->drain_reason[0] != '\0' && hs_fields_shift(&rest, "service=", &f);) {
@@ -14,11 +15,38 @@ static struct hs_definitions *create_public(struct hs_registry *r)
         hs_fields_put(&r->scratch, HS_DRAIN_FIELD "%s", r->drain_reason);
         hs_definitions_put_public(&r->scratch, checks);
     }
-    if (r->scratch.n == 0 || r->scratch.is_full || r->scratch.n > HS_DEFINITIONS_PUBLIC_MAX) {
+    if (r->scratch.n == 0 || r->scratch.is_full || r->scratch.n > size_max) {
         hs_fields_clear(&r->scratch);
         hs_definitions_put_public(&r->scratch, all);
     }
     return hs_definitions_create(hs_fields_of(&r->scratch));
+}
+
+void hs_registry_announce_api(struct hs_registry *r, uint16_t port)
+{
+    hs_lock_take(r->lock);
+    if (r->api_port != port)
+        registry_changed(r, false, false);
+    r->api_port = port;
+    hs_lock_release(r->lock);
+}
+
+/* The instance of the API is in no file, so it must not be what makes a node wide. */
+static void compose(struct hs_registry *r)
+{
+    hs_fields_clear(&r->scratch);
+    hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
+    hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+    struct hs_fields others = hs_fields_of(&r->scratch);
+    if (r->api_port != 0) {
+        hs_fields_put(&r->scratch, "service=" HS_REGISTRY_API);
+        hs_fields_put(&r->scratch, "id=" HS_REGISTRY_API);
+        hs_fields_put(&r->scratch, "port=%u", r->api_port);
+        if (sections_check(&r->scratch, &r->composition) == NULL &&
+            (r->limits.is_wide || limits_are_narrow(r)))
+            return;
+    }
+    sections_compose(others, &r->composition);
 }
 
 bool hs_registry_read(struct hs_registry *r, uint64_t known, struct hs_registry_state *s)
@@ -26,16 +54,13 @@ bool hs_registry_read(struct hs_registry *r, uint64_t known, struct hs_registry_
     hs_lock_take(r->lock);
     bool has_changed = r->changes_n != known;
     if (has_changed) {
-        hs_fields_clear(&r->scratch);
-        hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
-        hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
-        sections_compose(hs_fields_of(&r->scratch), &r->composition);
+        compose(r);
         s->number = r->changes_n;
         s->interval_ms = r->interval_ms;
         s->all = hs_definitions_create(hs_fields_of(&r->composition.instances));
         s->member = hs_definitions_create(hs_fields_of(&r->composition.member));
         s->public = create_public(r);
-        s->beats = r->beats;
+        beats_copy(&s->beats, &r->beats);
     }
     hs_lock_release(r->lock);
     return has_changed;

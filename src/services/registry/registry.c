@@ -25,6 +25,8 @@ void hs_registry_destroy(struct hs_registry *r)
 {
     if (r == NULL)
         return;
+    r->beats.n = 0;
+    outputs_prune(r);
     hs_listing_drop(r->member);
     hs_lock_destroy(r->lock);
     hs_free(r);
@@ -69,10 +71,12 @@ static bool assign(struct hs_field_buffer *b, const char *p, size_t n)
 static struct hs_registry_change commit(struct hs_registry *r, uint32_t configured_n,
                                         bool is_forced)
 {
-    const char *why = sections_check(&r->scratch, &r->composition);
+    const char *why = limits_check(r);
     if (why != NULL)
         return registry_refusal(why, false);
+    limits_adopt(r);
     bool has_new_ttl = beats_renew(r, hs_fields_of(&r->scratch), r->scratch.p + configured_n);
+    outputs_prune(r);
     beats_blank_results(&r->scratch);
     bool must_save =
         assign(&r->registered, r->scratch.p + configured_n, r->scratch.n - configured_n);
@@ -83,6 +87,7 @@ static struct hs_registry_change commit(struct hs_registry *r, uint32_t configur
 
 static void begin(struct hs_registry *r)
 {
+    limits_begin(r);
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
 }
@@ -96,17 +101,18 @@ struct hs_registry_change hs_registry_configure(struct hs_registry *r,
     struct hs_registry_change change = {0};
     struct hs_fields f;
     hs_lock_take(r->lock);
+    limits_begin(r);
     hs_fields_clear(&r->scratch);
     r->scratch.is_full = sections->is_full;
     for (struct hs_fields rest = hs_fields_of(sections); hs_fields_shift(&rest, "service=", &f);) {
         const char *id = hs_fields_get(f, "id=", "");
-        if (id[0] != '\0' && !has_instance(sections, id))
+        if (id[0] != '\0' && sections_is_attachment(f) && !has_instance(sections, id))
             change.why = "the ServiceID of a check names no instance of the configuration";
         sections_put_head(&r->scratch, f, NULL);
         hs_fields_append(&r->scratch, sections_checks_of(f));
     }
     uint32_t configured_n = r->scratch.n;
-    change.why = change.why != NULL ? change.why : sections_check(&r->scratch, &r->composition);
+    change.why = change.why != NULL ? change.why : limits_check(r);
     if (change.why == NULL) {
         conflicts_put_registered(r);
         change = commit(r, configured_n, true);
@@ -132,7 +138,7 @@ struct registration {
     const char *id;
     bool keeps_checks;
     uint32_t evicted_n;
-    char evicted[HS_INSTANCES_MAX][HS_INSTANCE_ID_SIZE];
+    char (*evicted)[HS_INSTANCE_ID_SIZE];
 };
 
 static bool is_evicted(const struct registration *g, const char *id)
@@ -231,7 +237,8 @@ static void restart_checks(struct hs_registry *r, const char *instance_id, struc
 static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
                                        bool keeps_checks)
 {
-    struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, {""}};
+    char evicted[HS_INSTANCES_MAX][HS_INSTANCE_ID_SIZE];
+    struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, evicted};
     struct hs_registry_change change = registry_refusal(hs_definitions_check(fields), false);
     hs_lock_take(r->lock);
     if (has_instance(&r->configured, g.id))
@@ -345,7 +352,7 @@ static struct hs_registry_change refusal_of(const struct hs_registry *r, const s
     if (e->check_id != NULL && has_check(hs_fields_of(&r->configured), e->check_id))
         return registry_refusal(IN_CONFIGURATION, false);
     if (e->id == NULL && !has_check(hs_fields_of(&r->registered), e->check_id))
-        return registry_refusal(NO_CHECK, true);
+        return registry_refusal(HS_NO_CHECK, true);
     return registry_refusal(NULL, false);
 }
 

@@ -15,6 +15,7 @@ struct composition {
     struct hs_field_buffer instances, member;
 };
 
+bool sections_is_attachment(struct hs_fields section);
 bool sections_find_instance(struct hs_fields all, const char *id, struct hs_fields *instance);
 bool sections_find_check(struct hs_fields all, const char *id, struct hs_fields *check);
 struct hs_fields sections_checks_of(struct hs_fields section);
@@ -32,8 +33,6 @@ void sections_compose(struct hs_fields all, struct composition *c);
 const char *sections_check(const struct hs_field_buffer *all, struct composition *c);
 
 /* ---- registry.c: the instances that the node should have ---- */
-
-#define NO_CHECK "this node has no check with that ID"
 
 enum file_kind { FILE_SERVICES, FILE_REPORTS, FILE_KINDS };
 
@@ -65,6 +64,14 @@ struct hs_registry {
     struct hs_beats beats, saved; /* `saved` has the targets, results and times from that file */
     char drain_reason[HS_DRAIN_REASON_SIZE];
     struct hs_listing *member; /* as last announced */
+    uint16_t api_port;
+    struct limits {
+        size_t instances_n; /* of the last change */
+        bool is_wide, has_asked;
+        const char *why_narrow; /* the answer, which stays the same throughout one change */
+    } limits;
+    uint32_t outputs_n;
+    struct output *outputs[HS_CHECKS_MAX];
     struct hs_field_buffer configured, registered, scratch;
     struct composition composition;
 };
@@ -84,6 +91,8 @@ void registry_restore(struct hs_registry *r, struct hs_fields registered);
 
 /* ---- beats.c: the caller holds the lock ---- */
 
+/* Touches only the used part. */
+void beats_copy(struct hs_beats *to, const struct hs_beats *from);
 struct hs_beat *beats_find_target(struct hs_beats *all, uint64_t target);
 bool beats_is_failing(const struct hs_beat *b);
 /* Gives every check in the sections a beat. The registered sections begin at `registered`. Returns
@@ -99,6 +108,22 @@ void beats_touch(struct hs_registry *r, struct hs_beat *b);
 void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fields checks);
 /* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
 int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance);
+
+/* ---- limits.c: the caller holds the lock ---- */
+
+/* Whether release 2.0.0 accepts the scratch buffer, whose composition must be current. */
+bool limits_are_narrow(const struct hs_registry *r);
+/* Call at the start of each change. */
+void limits_begin(struct hs_registry *r);
+/* Composes the scratch buffer. Returns NULL, or why the node cannot have these sections. */
+const char *limits_check(struct hs_registry *r);
+/* Call when the checked sections take effect. */
+void limits_adopt(struct hs_registry *r);
+
+/* ---- outputs.c: the caller holds the lock ---- */
+
+/* Frees the outputs whose target has no beat. */
+void outputs_prune(struct hs_registry *r);
 
 /* ---- takeover.c: pure ---- */
 

@@ -92,9 +92,10 @@ static uint32_t line_of_fault(struct lines l, struct hs_fields section, const ch
     return found != 0 ? found : first;
 }
 
-/* Checks the sections so far at the end of each, so that an error has a line. */
+/* With `checks_each`, checks the sections so far at the end of each. That is slow, but gives an
+ * error its line. */
 static const char *read_sections(struct lines *l, struct hs_field_buffer *b, struct composition *c,
-                                 uint32_t *line)
+                                 bool checks_each, uint32_t *line)
 {
     struct lines first = *l;
     struct hs_fields section = hs_fields_of(b);
@@ -102,7 +103,7 @@ static const char *read_sections(struct lines *l, struct hs_field_buffer *b, str
         const char *why;
         char *field = b->p + b->n;
         bool is_last = line_is(l, "end");
-        if (is_last || has_key(l->p, "service=")) {
+        if (is_last || (checks_each && has_key(l->p, "service="))) {
             section.end = field;
             if ((why = sections_check(b, c)) != NULL)
                 *line = line_of_fault(first, section, why);
@@ -114,7 +115,7 @@ static const char *read_sections(struct lines *l, struct hs_field_buffer *b, str
         *line = l->number;
         if (*l->p == '\0' || b->n + 1 >= sizeof(b->p))
             return *l->p == '\0' ? "the file is cut off: its last line must be 'end'"
-                                 : "the file exceeds 96 KiB of definitions";
+                                 : "the file exceeds 384 KiB of definitions";
         size_t n = hs_percent_decode(l->p, l->n, field, sizeof(b->p) - b->n);
         b->n += (uint32_t)n + 1;
         is_in_check = has_key(field, "check=") || (is_in_check && !has_key(field, "service="));
@@ -141,9 +142,11 @@ const char *registry_text_read(const char *text, size_t n, struct hs_field_buffe
     if (!line_is(&l, FORMAT "1") && !line_is(&l, FORMAT "2"))
         return "this version of hearsayd reads only the formats 'hearsay-services 1' and 2";
     next_line(&l);
-    const char *why = read_sections(&l, b, c, line);
-    if (why != NULL)
-        return why;
+    struct lines first = l;
+    if (read_sections(&l, b, c, false, line) != NULL) {
+        hs_fields_clear(b);
+        return read_sections(&first, b, c, true, line);
+    }
     next_line(&l);
     *line = l.number;
     return *l.p != '\0' ? "text follows the line 'end', which must be the last" : NULL;

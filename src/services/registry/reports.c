@@ -73,7 +73,7 @@ struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *
     hs_lock_take(r->lock);
     struct hs_beat *b = hs_beats_find(&r->beats, check_id);
     struct hs_registry_change change =
-        registry_refusal(b == NULL ? NO_CHECK : "this check has no TTL", b == NULL);
+        registry_refusal(b == NULL ? HS_NO_CHECK : "this check has no TTL", b == NULL);
     if (b != NULL && b->ttl_ms != 0) {
         beats_touch(r, b);
         change = set_result(r, b, result);

@@ -8,7 +8,7 @@
  */
 #include "registry_int.h"
 
-static bool is_attachment(struct hs_fields section)
+bool sections_is_attachment(struct hs_fields section)
 {
     return strcmp(section.p, "service=") == 0;
 }
@@ -21,7 +21,7 @@ static bool has_id(struct hs_fields section, const char *id)
 bool sections_find_instance(struct hs_fields all, const char *id, struct hs_fields *instance)
 {
     while (hs_fields_shift(&all, "service=", instance))
-        if (!is_attachment(*instance) && has_id(*instance, id))
+        if (!sections_is_attachment(*instance) && has_id(*instance, id))
             return true;
     return false;
 }
@@ -90,19 +90,34 @@ void sections_begin_attachment(struct hs_field_buffer *b, const char *id, const 
 void sections_end(struct hs_field_buffer *b, uint32_t start)
 {
     struct hs_fields section = {b->p + start, b->p + b->n};
-    if (b->n > start && is_attachment(section) && hs_fields_count(section, "check=") == 0 &&
-        hs_fields_count(section, "maintenance=") == 0)
+    if (b->n > start && sections_is_attachment(section) &&
+        hs_fields_count(section, "check=") == 0 && hs_fields_count(section, "maintenance=") == 0)
         b->n = start;
 }
 
 /* ---- composing ---- */
 
-static bool next_attachment(struct hs_fields *all, const char *id, struct hs_fields *section)
+/* They are collected once, because a search of all sections for each instance takes long. */
+struct attachments {
+    size_t n;
+    struct attachment {
+        const char *id;
+        struct hs_fields fields;
+    } v[HS_CHECKS_MAX + HS_INSTANCES_MAX]; /* each has a check, or an instance's maintenance */
+};
+
+/* False if there are too many. */
+static bool collect_attachments(struct hs_fields all, struct attachments *a)
 {
-    while (hs_fields_shift(all, "service=", section))
-        if (is_attachment(*section) && has_id(*section, id))
-            return true;
-    return false;
+    a->n = 0;
+    for (struct hs_fields section; hs_fields_shift(&all, "service=", &section);) {
+        if (!sections_is_attachment(section))
+            continue;
+        if (a->n == sizeof(a->v) / sizeof(a->v[0]))
+            return false;
+        a->v[a->n++] = (struct attachment){hs_fields_get(section, "id=", ""), section};
+    }
+    return true;
 }
 
 static void put_copies(struct hs_field_buffer *b, struct hs_fields member, const char *instance_id)
@@ -116,30 +131,35 @@ static void put_copies(struct hs_field_buffer *b, struct hs_fields member, const
     }
 }
 
-static void put_attached_checks(struct hs_field_buffer *b, struct hs_fields all, const char *id)
+static void put_attached_checks(struct hs_field_buffer *b, const struct attachments *a,
+                                const char *id)
 {
-    for (struct hs_fields section; next_attachment(&all, id, &section);)
-        hs_fields_append(b, sections_checks_of(section));
+    for (size_t i = 0; i < a->n; i++)
+        if (strcmp(a->v[i].id, id) == 0)
+            hs_fields_append(b, sections_checks_of(a->v[i].fields));
 }
 
 void sections_compose(struct hs_fields all, struct composition *c)
 {
+    struct attachments a;
     hs_fields_clear(&c->instances);
     hs_fields_clear(&c->member);
+    c->instances.is_full = !collect_attachments(all, &a);
     hs_fields_put(&c->member, "service=" HS_REGISTRY_MEMBER);
     hs_fields_put(&c->member, "id=" HS_REGISTRY_MEMBER);
     hs_fields_put(&c->member, "port=0");
-    put_attached_checks(&c->member, all, "");
+    put_attached_checks(&c->member, &a, "");
     for (struct hs_fields rest = all, f; hs_fields_shift(&rest, "service=", &f);) {
-        if (is_attachment(f))
+        if (sections_is_attachment(f))
             continue;
         const char *id = hs_fields_get(f, "id=", "");
         const char *maintenance = hs_fields_get(f, "maintenance=", NULL);
-        for (struct hs_fields others = all, attached; next_attachment(&others, id, &attached);)
-            maintenance = hs_fields_get(attached, "maintenance=", maintenance);
+        for (size_t i = 0; i < a.n; i++)
+            if (strcmp(a.v[i].id, id) == 0)
+                maintenance = hs_fields_get(a.v[i].fields, "maintenance=", maintenance);
         sections_put_head(&c->instances, f, maintenance);
         hs_fields_append(&c->instances, sections_checks_of(f));
-        put_attached_checks(&c->instances, all, id);
+        put_attached_checks(&c->instances, &a, id);
         put_copies(&c->instances, hs_fields_of(&c->member), id);
     }
 }

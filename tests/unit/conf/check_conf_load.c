@@ -206,8 +206,8 @@ TEST(the_command_line_has_errors_of_its_own)
     ck_assert_int_eq(LOAD("--nodes"), -1);
     ck_assert_int_eq(LOAD("--nodes", "1000"), -1); /* would start a server */
     assert_why("--nodes goes with --explain");
-    ck_assert_int_eq(LOAD("--explain", "--nodes", "9", "--services=65"), -1);
-    assert_why("--services takes a number from 0 to 64");
+    ck_assert_int_eq(LOAD("--explain", "--nodes", "9", "--services=257"), -1);
+    assert_why("--services takes a number from 0 to 256");
     ck_assert_int_eq(LOAD("--churn", "5"), -1);
     assert_why("go with --explain");
     ck_assert_int_eq(LOAD("--"), -1);

@@ -3,6 +3,7 @@
  */
 /* test: group=compute jobs=quick,asan */
 #include "conf_int.h"
+#include "hearsay/explain.h"
 #include "hs_test.h"
 
 #include <stdio.h>

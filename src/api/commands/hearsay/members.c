@@ -16,6 +16,7 @@ struct filters {
     size_t tags_n;
     enum hs_member_state state; /* HS_MEMBER_STATES for any */
     bool is_unstable, is_drained;
+    const struct hs_arg *zone;      /* or NULL */
     const struct hs_topo_node *own; /* with OTHERKEYS, it stands for all members with its keys */
     char release[HS_RELEASE_SIZE], problem[HS_PROBLEM_CODE_SIZE]; /* "" for any */
 };
@@ -38,6 +39,7 @@ static const char *read_filters(const struct listing *l, struct filters *f)
     f->is_unstable = f->is_drained = false;
     f->release[0] = f->problem[0] = '\0';
     f->own = NULL;
+    f->zone = NULL;
     for (const struct hs_arg *a = l->argv + 2, *end = l->argv + l->argc; a < end;) {
         if (commands_arg_is(a, "tag") && end - a >= 3) {
             if (f->tags_n == FILTERS_MAX)
@@ -49,6 +51,9 @@ static const char *read_filters(const struct listing *l, struct filters *f)
             a++;
         } else if (commands_arg_is(a, "release") && end - a >= 2) {
             commands_arg_text(&a[1], f->release, sizeof(f->release));
+            a += 2;
+        } else if (commands_arg_is(a, "zone") && end - a >= 2) {
+            f->zone = &a[1];
             a += 2;
         } else if (commands_arg_is(a, "problem") && end - a >= 2) {
             commands_arg_text(&a[1], f->problem, sizeof(f->problem));
@@ -66,7 +71,7 @@ static const char *read_filters(const struct listing *l, struct filters *f)
             a += 2;
         } else {
             return "syntax error: use HEARSAY MEMBERS [TAG key value]... [STATE state] [RELEASE "
-                   "release] [PROBLEM code] [OTHERKEYS]";
+                   "release] [PROBLEM code] [ZONE zone] [OTHERKEYS]";
         }
     }
     return NULL;
@@ -100,7 +105,7 @@ static bool matches(const struct hs_topo_node *n, const struct filters *f)
     if ((n->flags & HS_NODE_HANDSHAKE) != 0 || (f->is_unstable && !is_unstable(n)) ||
         (f->state != HS_MEMBER_STATES && f->state != hs_topo_member_state(n)))
         return false;
-    if ((f->is_drained && !n->is_drained) ||
+    if ((f->is_drained && !n->is_drained) || !report_is_in_zone(n, f->zone) ||
         (f->release[0] != '\0' && !has_release(n, f->release)) ||
         (f->problem[0] != '\0' && !hs_self_report_has(n, f->problem)))
         return false;

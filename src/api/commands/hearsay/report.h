@@ -13,6 +13,13 @@ static inline void report_id(struct hs_resp_sink *out, const char *key, const st
 /* The pair "tags". */
 void report_tags(struct hs_resp_sink *out, const struct hs_topo_node *n);
 
+/* Whether the node is in the zone. NULL stands for any zone, and an empty word for no zone. */
+static inline bool report_is_in_zone(const struct hs_topo_node *n, const struct hs_arg *zone)
+{
+    const char *own = n->zone != NULL ? n->zone : "";
+    return zone == NULL || (strlen(own) == zone->n && memcmp(own, zone->p, zone->n) == 0);
+}
+
 /* status_nodes.c: the arguments BRIEF <count> [<name> ...] */
 enum { STATUS_BRIEF_MAX = 32 }; /* of the count and of the names; bounds the work per member */
 

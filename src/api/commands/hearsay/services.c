@@ -18,6 +18,7 @@ struct question {
     int state;                   /* enum hs_instance_state, or STATES for any */
     bool wants_summary;
     const struct hs_arg *member; /* a name, an address or the start of an ID; or NULL */
+    const struct hs_arg *zone;   /* or NULL */
     uint32_t node;               /* the only member that matches, if that is known; else HS_NIL */
     const struct hs_catalog_service *of_node[HS_INSTANCES_MAX];
 };
@@ -125,6 +126,8 @@ static const char *read_question(const struct listing *l, struct question *q)
             q->unless = &l->argv[++i];
         } else if (commands_arg_is(a, "member") && has_value && q->member == NULL) {
             q->member = &l->argv[++i];
+        } else if (commands_arg_is(a, "zone") && has_value && q->zone == NULL) {
+            q->zone = &l->argv[++i];
         } else if (commands_arg_is(a, "summary")) {
             q->wants_summary = true;
         } else {
@@ -189,6 +192,7 @@ static bool is_shown(const struct question *q, const struct answer *a, const str
 {
     return (q->node == HS_NIL || q->node == in->node) &&
            (q->state == STATES || q->state == (int)state_of(a, in)) && has_tags(q, in) &&
+           report_is_in_zone(&q->topo->nodes[in->node], q->zone) &&
            (q->member == NULL || is_member(&q->topo->nodes[in->node], q->member));
 }
 
@@ -235,7 +239,10 @@ static void put_instance(struct hs_resp_sink *out, const struct question *q, con
         hs_selection_reason(state == HS_INSTANCE_PASSING ? &a->near : &a->all, in);
     bool is_elsewhere = q->unless != NULL && reason == HS_REASON_OTHER_ZONE;
     const char *culprit = find_culprit(&about);
-    hs_resp_map(out, INSTANCE_PAIRS + (size_t)is_elsewhere + (culprit != NULL));
+    bool has_zone = n->zone != NULL && n->zone[0] != '\0';
+    int64_t weight = hs_fields_number(about.definition.fields, "weight-passing=", 1);
+    hs_resp_map(out, INSTANCE_PAIRS + (size_t)is_elsewhere + (culprit != NULL) + has_zone +
+                         (weight != 1));
     report_text(out, "service", a->all.query.service->name);
     report_text(out, "member", n->nodename);
     report_id(out, "id", &n->id);
@@ -250,6 +257,10 @@ static void put_instance(struct hs_resp_sink *out, const struct question *q, con
     report_text(out, "reason", hs_reason_name(reason));
     if (culprit != NULL)
         report_text(out, "check", culprit);
+    if (has_zone)
+        report_text(out, "zone", n->zone);
+    if (weight != 1)
+        report_number(out, "weight", weight);
 }
 
 /* Returns the number of a service's instances that are shown, and adds them up by state. */
@@ -285,7 +296,7 @@ static size_t count_elements(const struct listing *l, const struct question *q)
         uint32_t n = q->services[i]->instances.n;
         if (!hs_service_may_have_tags(q->services[i], &q->tag_keys))
             continue;
-        if (q->tags_n > 0 || q->state != STATES || q->member != NULL) {
+        if (q->tags_n > 0 || q->state != STATES || q->member != NULL || q->zone != NULL) {
             struct answer a = select_for(l, q, i, &scratch);
             n = count(q, &a, (uint32_t[STATES]){0});
         }
@@ -329,7 +340,7 @@ static const char *put_services(const struct listing *l)
         if (q.wants_summary)
             put_summary(l->out, &q, &a);
         for (uint32_t k = 0; !q.wants_summary && k < a.all.n; k++) {
-            if (q.state == STATES && q.member == NULL && q.tags_n == 0)
+            if (q.state == STATES && q.member == NULL && q.zone == NULL && q.tags_n == 0)
                 hs_catalog_read_ahead(q.topo, a.all.v, a.all.n, k);
             if (is_shown(&q, &a, &a.all.v[k]))
                 put_instance(l->out, &q, &a, &a.all.v[k]);
@@ -343,8 +354,8 @@ static const char *put_services(const struct listing *l)
 static size_t work_of(const struct question *q)
 {
     size_t entries_max = (size_t)HS_CATALOG_SCAN_PART * (HS_RENDER_INLINE_MAX + 1);
-    bool reads_only_entries =
-        q->node != HS_NIL || (q->wants_summary && q->tags_n == 0 && q->member == NULL);
+    bool reads_only_entries = q->node != HS_NIL || (q->wants_summary && q->tags_n == 0 &&
+                                                    q->member == NULL && q->zone == NULL);
     if (!reads_only_entries)
         return hs_catalog_work(q->services, q->services_n, &q->tag_keys, HS_RENDER_INLINE_MAX);
     size_t entries_n =

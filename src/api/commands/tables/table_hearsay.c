@@ -20,8 +20,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         ": each peer's round-trip times and last traffic in each direction",
         commands_hearsay_links),
     CMD("members", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[TAG <key> <value>]... [STATE <state>] [RELEASE <release>] [PROBLEM <code>] [OTHERKEYS]: "
-        "the members that match all filters",
+        "[TAG <key> <value>]... [STATE <state>] [RELEASE <release>] [PROBLEM <code>] "
+        "[ZONE <zone>] [OTHERKEYS]: the members that match all filters",
         commands_hearsay_members),
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<n>: sets the replication offset of the store that this node represents",
@@ -32,9 +32,8 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         ": lets this master's restored store overwrite replicas that have more data",
         commands_hearsay_restore),
     CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[<name>|* [TAG <tag>]... [STATE <state>] [MEMBER <name>] [SUMMARY] [UNLESS <digest>]]: "
-        "the instances of "
-        "services",
+        "[<name>|* [TAG <tag>]... [STATE <state>] [MEMBER <name>] [ZONE <zone>] [SUMMARY] "
+        "[UNLESS <digest>]]: the instances of services",
         commands_hearsay_services),
     CMD("status", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
         "[MYSELF|BRIEF <count> [<name> ...]]: the state of the cluster and of each node, for "

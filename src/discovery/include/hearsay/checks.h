@@ -20,8 +20,12 @@ struct hs_checks_conf {
     bool (*announce)(void *ctx, const struct hs_offer *a);
     void *ctx;
     struct hs_wake *progress; /* for hs_registry_conf.progress */
-    bool replaces_on_reuse;   /* for the registry too */
-    const char *stem; /* the results are kept in STEM.results; NULL for no file. Must outlast k */
+    bool replaces_on_reuse;   /* for the registry too, like the next field */
+    const char *(*why_narrow)(void *ctx, bool is_wide);
+    /* Where the Consul API listens, for hs_registry_announce_api(). The list must outlast k. */
+    const char *api_bind;
+    uint16_t api_port; /* 0: no API */
+    const char *stem;  /* the results are kept in STEM.results; NULL for no file. Must outlast k */
 };
 
 /* NULL: no memory or no file descriptor. */
@@ -35,6 +39,8 @@ bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms);
 /* Must succeed before hs_checks_run(). Starts the thread that resolves host names. */
 bool hs_checks_start_resolver(struct hs_checks *k);
 void hs_checks_run(struct hs_checks *k);
+/* Applies from the next request on. Copies the settings. False if out of memory. Any thread. */
+bool hs_checks_set_tls(struct hs_checks *k, const struct hs_check_tls *tls);
 /* Call before a stop closes any port, because a check can depend on this process. Any thread. */
 void hs_checks_ignore_probes(struct hs_checks *k);
 /* Only a restart leaves the results to the next process. The thread waits for the disk at most

@@ -69,7 +69,7 @@ bool hs_consul_is_full(const struct hs_consul *s);
 
 enum hs_consul_finding {
     HS_CONSUL_FAULTY,  /* a file that fails the whole directory */
-    HS_CONSUL_SKIPPED, /* a definition or an entry of node_meta that is not served */
+    HS_CONSUL_SKIPPED, /* a definition, an entry of node_meta or a setting of the checks */
     HS_CONSUL_IGNORED, /* another setting */
 };
 
@@ -82,9 +82,13 @@ struct hs_consul_dir_report {
 };
 
 /* Appends the definitions in the directory's *.json files, for hs_registry_configure(). Blocks.
- * After an error it returns false, and `fields` must not be used. */
-bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
+ * Sets *tls as enable_agent_tls_for_checks says. After an error it returns false, and `fields` must
+ * not be used. */
+bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields, struct hs_check_tls *tls,
                         const struct hs_consul_dir_report *to);
+/* The result for "passing", "warning" or "critical", or -1; and the reverse. Any thread. */
+int hs_consul_result(const char *status);
+const char *hs_consul_status(uint16_t result);
 /* These carry the refusals across a planned restart. hs_consul_run() must not be running. */
 void hs_consul_checkpoint(const struct hs_consul *s, const struct hs_node_id *self,
                           struct hs_checkpoint_writer *w);

@@ -2,7 +2,8 @@
  *
  * Threads: one for each UDP socket, and one for TCP. They only read the snapshot, and take turns as
  *          one reader. hs_dns_stop() and hs_dns_value() may be called from any thread.
- * Bounds:  queries of 1,232 bytes; HS_DNS_CLIENTS_MAX TCP clients, each with one pending reply.
+ * Bounds:  queries of 1,232 bytes; HS_DNS_CLIENTS_MAX TCP clients, each with one pending reply;
+ *          256 host names, each with a thread during its look-up, and 256 UDP queries that wait.
  * Errors:  negative errno.
  */
 #ifndef HEARSAY_DNS_H
@@ -27,6 +28,7 @@ enum hs_dns_counter {
     HS_DNS_TRUNCATED,
     HS_DNS_EVICTED,    /* TCP clients that timed out or were displaced */
     HS_DNS_OVERFLOWED, /* UDP queries that the kernel has dropped since the sockets were opened */
+    HS_DNS_UNRESOLVED, /* replies that lack the address of a registered host name */
     HS_DNS_COUNTERS,
 };
 

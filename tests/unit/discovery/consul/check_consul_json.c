@@ -74,7 +74,8 @@ static const char *note_meta(void *ctx, const char *key, const char *value)
     return NULL;
 }
 
-static const struct dir_file file = {"file", &(struct hs_consul_dir_report){note, note_meta, NULL}};
+static const struct dir_file file = {"file", &(struct hs_consul_dir_report){note, note_meta, NULL},
+                                     NULL};
 
 static const struct {
     bool is_loaded;

@@ -114,8 +114,8 @@ static const struct {
     {WEB "check=", "|", 271, "CheckID"},
     {CHECK "http=/", "|", 2047, "2048"},
     {CHECK "grpc=h:1/", "|", 255, "GRPC"},
-    {CHECK "check-notes=", "|", 61440 - 33 - 13, "60 KiB"},
-    {CHECK "http=/|check-notes=", "|", 61440 - 33 - 13, "60 KiB"}, /* the URL is private */
+    {CHECK "check-notes=", "|", 245760 - 33 - 13, "240 KiB"},
+    {CHECK "http=/|check-notes=", "|", 245760 - 33 - 13, "240 KiB"}, /* the URL is private */
 };
 
 TEST(a_limit_holds_to_the_byte)
@@ -123,7 +123,7 @@ TEST(a_limit_holds_to_the_byte)
     static char text[HS_DEFINITIONS_MAX];
     for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
         for (size_t more = 0; more <= 1; more++) {
-            snprintf(text, sizeof(text), "%s%.65000s%s", lengths[i].head,
+            snprintf(text, sizeof(text), "%s%.250000s%s", lengths[i].head,
                      letters(lengths[i].max + more), lengths[i].tail);
             ck_error(hs_definitions_check(fields_of(text)), more ? lengths[i].error : NULL, text);
         }
@@ -149,36 +149,69 @@ static void ck_is_full_after(const char *field, const char *limit)
 TEST(the_instances_of_a_member_share_its_limits)
 {
     hs_fields_clear(&buffer);
+    for (uint32_t i = 0; i < 256; i++)
+        add_instance(i);
+    ck_is_full_after("service=web", "256 instances");
+    add_instance(0);
+    for (uint32_t i = 0; i < 512; i++)
+        hs_fields_put(&buffer, "check=%u", i);
+    ck_is_full_after("check=last", "512 Checks");
+    for (uint32_t i = 0; i < 32; i++) {
+        add_instance(i);
+        hs_fields_put(&buffer, "tag=%s", letters(4096));
+    }
+    add_instance(32);
+    ck_is_full_after("tag=x", "128 KiB");
+    add_instance(0);
+    hs_fields_put(&buffer, "%s", letters((384 << 10) - buffer.n - 1));
+    ck_is_full_after("", "384 KiB");
+}
+
+static void ck_is_wide_after(const char *field)
+{
+    ck_assert(hs_definitions_are_narrow(hs_fields_of(&buffer)));
+    hs_fields_put(&buffer, "%s", field);
+    ck_assert(!hs_definitions_are_narrow(hs_fields_of(&buffer)));
+    hs_fields_clear(&buffer);
+}
+
+TEST(the_narrow_limits_are_those_of_2_0_0)
+{
+    hs_fields_clear(&buffer);
     for (uint32_t i = 0; i < 64; i++)
         add_instance(i);
-    ck_is_full_after("service=web", "64 instances");
+    ck_is_wide_after("service=web");
     add_instance(0);
     for (uint32_t i = 0; i < 128; i++)
         hs_fields_put(&buffer, "check=%u", i);
-    ck_is_full_after("check=last", "128 Checks");
+    ck_is_wide_after("check=last");
     for (uint32_t i = 0; i < 8; i++) {
         add_instance(i);
         hs_fields_put(&buffer, "tag=%s", letters(4096));
     }
     add_instance(8);
-    ck_is_full_after("tag=x", "32 KiB");
+    ck_is_wide_after("tag=x");
+    add_instance(0);
+    hs_fields_put(&buffer, "maintenance=%s",
+                  letters((60 << 10) - buffer.n - sizeof("maintenance=")));
+    ck_is_wide_after("tag=");
     add_instance(0);
     hs_fields_put(&buffer, "%s", letters((96 << 10) - buffer.n - 1));
-    ck_is_full_after("", "96 KiB");
+    ck_is_wide_after("");
 }
 
 TEST(fields_are_appended_while_they_fit)
 {
     hs_fields_clear(&buffer);
-    hs_fields_put(&buffer, "%s", letters((96 << 10) - 5));
+    hs_fields_put(&buffer, "%s", letters((384 << 10) - 5));
     hs_fields_append(&buffer, fields_of("a=12|"));
-    ck_assert(buffer.is_full && buffer.n == (96 << 10) - 4);
+    ck_assert(buffer.is_full && buffer.n == (384 << 10) - 4);
     buffer.is_full = false;
     hs_fields_put(&buffer, "a=12");
-    ck_assert(buffer.is_full && buffer.n == (96 << 10) - 4);
+    ck_assert(buffer.is_full && buffer.n == (384 << 10) - 4);
     buffer.is_full = false;
     hs_fields_append(&buffer, fields_of("a=1|"));
-    ck_assert(!buffer.is_full && buffer.n == 96 << 10);
+    ck_assert(!buffer.is_full && buffer.n == 384 << 10);
 }
 
 TEST(a_number_has_only_digits_and_a_maximum)

@@ -94,3 +94,45 @@ TEST(a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base)
     ck_assert_uint_eq(hs_deltas_base((struct hs_fields){head, head + HEAD}), 0x0102030405060708);
     ck_assert_uint_eq(hs_deltas_base((struct hs_fields){head, head + HEAD - 1}), 0);
 }
+
+/* Each instance has about 1 KiB. The instance `changed` has another tag. */
+static struct hs_definitions *long_definitions(uint32_t changed)
+{
+    static struct hs_field_buffer b;
+    hs_fields_clear(&b);
+    for (uint32_t i = 0; i < 200; i++)
+        hs_fields_put(&b, "service=web%cid=%u%cport=80%ctag=%01000d", 0, i, 0, 0, i == changed);
+    return hs_definitions_create(hs_fields_of(&b));
+}
+
+TEST(a_delta_of_a_long_base_is_short_and_no_delta_exceeds_a_part)
+{
+    struct hs_definitions *base = long_definitions(0), *now = long_definitions(150);
+    struct hs_definitions *small = definitions_of("a");
+    ck_assert(hs_deltas_write(&delta, base, now) && delta.n < 2200);
+    ck_assert(hs_deltas_apply(&restored, base->fields, hs_fields_of(&delta)));
+    ck_assert(hs_fields_equal(hs_fields_of(&restored), now->fields));
+    ck_assert(!hs_deltas_write(&delta, small, now));
+    hs_definitions_drop(base);
+    hs_definitions_drop(now);
+    hs_definitions_drop(small);
+}
+
+TEST(parts_join_in_order_despite_repeated_and_early_parts)
+{
+    struct hs_definitions *all = long_definitions(0);
+    struct hs_buffer got = {0};
+    ck_assert_int_eq(hs_parts_take(&got, all->fields), HS_PARTS_NONE);
+    for (int i = 0; i < 4; i++) {
+        if (hs_parts_write(&delta, all->fields, got.n + HS_DEFINITIONS_PART_MAX))
+            ck_assert_int_eq(hs_parts_take(&got, hs_fields_of(&delta)), HS_PARTS_IGNORED);
+        ck_assert(hs_parts_write(&delta, all->fields, got.n));
+        ck_assert_int_eq(hs_parts_take(&got, hs_fields_of(&delta)),
+                         i < 3 ? HS_PARTS_MORE : HS_PARTS_DONE);
+        ck_assert_int_eq(hs_parts_take(&got, hs_fields_of(&delta)), HS_PARTS_IGNORED);
+    }
+    ck_assert(hs_fields_equal((struct hs_fields){got.p, got.p + got.n}, all->fields));
+    ck_assert(!hs_parts_write(&delta, all->fields, got.n));
+    hs_buffer_free(&got);
+    hs_definitions_drop(all);
+}

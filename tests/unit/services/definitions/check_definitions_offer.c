@@ -75,6 +75,29 @@ TEST(a_summary_has_a_hash_and_two_characters_for_each_of_128_results)
     ck_assert(!hs_services_read_summary(text, &s));
 }
 
+TEST(a_packed_summary_keeps_eight_kinds_of_failure_and_every_other_result,
+     .from = HS_NARROW_CHECKS_MAX + 1, .loops = HS_NARROW_CHECKS_MAX + 5)
+{
+    static const uint16_t mild[] = {
+        HS_CHECK_PASSED, HS_CHECK_PENDING, HS_CHECK_NO_RESOURCES,     HS_CHECK_FLAPS,
+        HS_CHECK_WARNED, HS_CHECK_WORSENS, HS_CHECK_TOO_MANY_REQUESTS};
+    struct hs_services_summary s = {.n = _i == HS_NARROW_CHECKS_MAX + 4 ? HS_CHECKS_MAX
+                                                                        : (uint32_t)_i},
+                               read;
+    char text[HS_SERVICES_SIZE];
+    for (uint32_t i = 0; i < s.n; i++)
+        s.results[i] = i < 100 ? (uint16_t)(500 + i % 20) : mild[i % ROWS(mild)];
+    hs_services_put_summary(text, &s);
+    ck_assert(is_valid(text) && hs_services_read_summary(text, &read) && read.n == s.n);
+    for (uint32_t i = 0; i < s.n; i++)
+        ck_assert_uint_eq(read.results[i], s.results[i] < 508 ? s.results[i] : HS_CHECK_UNNAMED);
+    ck_assert(hs_services_is_critical(HS_CHECK_UNNAMED));
+    for (size_t n = strlen(text); n-- > sizeof(HASH);) {
+        text[n] = '\0';
+        ck_assert(!is_valid(text));
+    }
+}
+
 TEST(on_the_bus_a_summary_follows_the_plain_list)
 {
     static const char both[] = "a 1 0\n\0" HASH, other[] = "a 1 0\n\0b", bad[] = "a\0" HASH;
@@ -92,7 +115,7 @@ TEST(every_result_has_a_phrase)
     ck_assert_str_eq(hs_services_error(18, buf), "the reply is not a gRPC health status");
     ck_assert_str_eq(hs_services_error(19, buf),
                      "HTTP status 429 in place of a gRPC health status");
-    ck_assert_str_eq(hs_services_error(20, buf), "check error 20");
+    ck_assert_str_eq(hs_services_error(21, buf), "check error 21");
     ck_assert_str_eq(hs_services_error(99, buf), "check error 99");
     ck_assert_str_eq(hs_services_error(100, buf), "HTTP status 100");
 }

@@ -110,17 +110,18 @@ TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full_membe
         ACCEPTS(configure(text));
         ck_assert_ptr_null(strstr(composed("id="), order[i]));
     }
-    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 61);
+    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="),
+                      HS_INSTANCES_MAX - 3);
     ck_assert_ptr_nonnull(strstr(composed("id="), "x2 <0> <3> <4>"));
 }
 
 TEST(the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit)
 {
-    for (int i = 0; i < 65; i++)
+    for (int i = 0; i < 257; i++)
         ACCEPTS(hs_registry_add(r, "", fields("check=c%d", i)));
     ACCEPTS(configure("service=a|id=a|port=1|service=b|id=b|port=1"));
-    ck_assert(hs_registry_remove(r, "c64").is_unknown);
-    ACCEPTS(hs_registry_remove(r, "c63"));
+    ck_assert(hs_registry_remove(r, "c256").is_unknown);
+    ACCEPTS(hs_registry_remove(r, "c255"));
 }
 
 TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
@@ -132,9 +133,9 @@ TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
     ck_assert_str_eq(composed("member-check="), "disk disk");
     ck_assert_str_eq(composed("check-name="), "Disk Disk");
     ck_assert_ptr_nonnull(hs_registry_register(r, fields("service=x|id=x|port=1|check=disk")).why);
-    for (int i = 1; i < 63; i++)
+    for (int i = 1; i < 255; i++)
         ACCEPTS(hs_registry_add(r, "", fields("check=c%d", i)));
-    ck_assert_ptr_nonnull(strstr(hs_registry_add(r, "", fields("check=last")).why, "128 Checks"));
+    ck_assert_ptr_nonnull(strstr(hs_registry_add(r, "", fields("check=last")).why, "512 Checks"));
     ACCEPTS(hs_registry_add(r, "a", fields("check=last")));
 }
 
@@ -157,7 +158,7 @@ TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
     }
     ck_assert(
         hs_definitions_is_full(hs_registry_register(r, fields("service=web|id=x|port=1")).why));
-    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 64);
+    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), HS_INSTANCES_MAX);
 }
 
 TEST(a_ttl_of_a_year_expires_on_time)
