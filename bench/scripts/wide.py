@@ -76,7 +76,9 @@ class Member(typing.NamedTuple):
 
     def stream(self, port: int, request: str) -> int:
         start, size = fetch(port, request.encode())
-        if start.startswith(b"-") or (start.startswith(b"HTTP") and is_refusal(start)):
+        is_missing_key = request.startswith("GET /v1/kv/") and b" 404 " in start
+        if start.startswith(b"-") or (start.startswith(b"HTTP") and is_refusal(start)
+                                      and not is_missing_key):
             raise Failure(f"{request.splitlines()[0]}: {start.decode()}")
         return size
 

@@ -44,6 +44,7 @@ RESP HEARSAY MEMBERS TAG no such
 RESP HEARSAY MEMBERS STATE pfail
 RESP HEARSAY MEMBERS OTHERKEYS
 RESP HEARSAY MEMBERS RELEASE 0.0.1
+RESP HEARSAY MEMBERS ZONE no-such
 RESP HEARSAY SERVICES
 RESP HEARSAY SERVICES $service
 RESP HEARSAY SERVICES $service SUMMARY
@@ -53,6 +54,8 @@ RESP HEARSAY SERVICES * SUMMARY
 RESP HEARSAY SERVICES * TAG no-such
 RESP HEARSAY SERVICES * STATE failing
 RESP HEARSAY SERVICES * MEMBER $member
+RESP HEARSAY SERVICES $service ZONE no-such
+RESP HEARSAY SERVICES * ZONE no-such
 RESP HEARSAY TAG SET k v$n
 RESP HEARSAY DRAIN
 RESP HEARSAY UNDRAIN
@@ -72,6 +75,8 @@ DNS A $member.node
 DNS A $id.node
 DNS A no-such.node
 DNS A 7f000001.addr
+DNS A consul.service
+RESP CONFIG SET dns-ttl $n
 GET /
 GET /healthz
 GET /readyz
@@ -94,7 +99,11 @@ PUT /v1/agent/check/register {"Name": "beat", "ServiceID": "own", "TTL": "1h"}
 PUT /v1/agent/check/warn/beat
 PUT /v1/agent/check/fail/beat
 PUT /v1/agent/check/pass/beat
-PUT /v1/agent/check/update/beat {"Status": "passing"}
+PUT /v1/agent/check/update/beat {"Status": "passing", "Output": "fine $n"}
+RESP HEARSAY REPORT beat passing fine
+RESP HEARSAY CHECKS
+hearsayctl checks
+hearsayctl probe beat --interval 1ms -- sh -c 'ls -l /proc/$$PPID/fd | grep socket && kill $$PPID'
 GET /v1/agent/self
 GET /v1/agent/members
 GET /v1/agent/services
@@ -106,7 +115,12 @@ PUT /v1/agent/service/maintenance/own?enable=true
 PUT /v1/agent/maintenance?enable=true
 PUT /v1/agent/maintenance?enable=false
 PUT /v1/agent/check/deregister/beat
+PUT /v1/agent/service/register {"Name": "own", "Address": "localhost", "Weights": {"Passing": 1$n}}
+DNS A own.service
+DNS SRV own.service
 PUT /v1/agent/service/deregister/own
+RESP CONFIG SET consul-kv empty
+GET /v1/kv/config/own
 GET /v1/health/service/$service?passing
 GET /v1/health/service/$service?tag=$tag
 GET /v1/health/service/$service?tag=no-such
@@ -133,10 +147,12 @@ hearsayctl why $member
 hearsayctl events
 hearsayctl members
 hearsayctl members --tag no=such
+hearsayctl members --zone no-such
 hearsayctl services
 hearsayctl services --summary
 hearsayctl services $service
 hearsayctl services --member $member
+hearsayctl services --zone no-such
 hearsayctl watch $service -- sh -c 'cat; kill $$PPID'
 hearsayctl keys
 hearsayctl config get maxclients
@@ -168,7 +184,7 @@ UNTIMED = {
         "RESP FUNCTION": "DELETE DUMP FLUSH KILL LIST LOAD RESTORE STATS",
         "RESP MODULE": "LIST LOAD LOADEX UNLOAD",
         "RESP SCRIPT": "DEBUG EXISTS FLUSH KILL LOAD SHOW",
-        "HTTP": "/v1/kv/fabio/ /v1/agent/reload /v1/agent/force-leave /v1/agent/leave "
+        "HTTP": "/v1/agent/reload /v1/agent/force-leave /v1/agent/leave "
                 "/v1/agent/join",
         "hearsayctl": "help keygen"},
     "Concerns keys, slots or replication, which a fleet does not have": {

@@ -40,7 +40,7 @@ const struct command commands[] = {
      "A batch has at most one node of each shard, and leaves a majority of the masters running.\n"
      "The command refuses a cluster that is not healthy.",
      "batches"},
-    {"members", "", "GXrqwM", 0, 0, run_members, "List the members and their tags.",
+    {"members", "", "GXrqzwM", 0, 0, run_members, "List the members and their tags.",
      "The members must match all filters. The states are ok, pfail, fail and left. --state\n"
      "unstable selects the pfail members that keep failing, and --state drained the drained\n"
      "members. With a guard, the members are the guards and agents. The exit status is 1 if the\n"
@@ -56,11 +56,24 @@ const struct command commands[] = {
      "undoes\n"
      "the change. For a lasting change, edit the configuration file, and send SIGHUP.",
      "config set cluster-node-timeout 5s"},
-    {"services", " [NAME]", "GXmYwM", 0, 1, run_services, "List the instances of the services.",
+    {"services", " [NAME]", "GXmzYwM", 0, 1, run_services, "List the instances of the services.",
      "The states are passing, failing, drained and down. Only a passing instance gets traffic.\n"
      "The column REASON says why an instance is missing from DNS, or is listed despite a fault.\n"
      "With --tag, the states are those of the name TAG.NAME.service.",
      "services web --state failing"},
+    {"checks", "", "wM", 0, 0, run_checks, "List the node's own checks, with their output.",
+     "A node keeps the last 1 KiB that a failing HTTP check has received, or that a program has\n"
+     "reported to a TTL check. Other members do not get that output, so ask the check's own "
+     "member.",
+     "checks"},
+    {"probe", " CHECK -- COMMAND", "M", 2, INT_MAX, run_probe,
+     "Run a command regularly, and report to a TTL check.",
+     "CHECK is the check's ID, and --interval is required. The exit status 0 is passing, 1 is a\n"
+     "warning, and any other status is critical. The command runs without a shell. After "
+     "--timeout\n"
+     "(default 30s), it is killed with its children, and the check is critical. While the node is\n"
+     "down, the newest result waits.",
+     "probe service:db --interval 10s -- ./is-primary"},
     {"drain", " [REASON]", "", 0, 1, run_drain, "Take the node's services out of rotation.",
      "The services stay drained until 'undrain', also across a restart of the node. All members\n"
      "show the reason, if the node has an instance. The exit status is 1 if no other member\n"

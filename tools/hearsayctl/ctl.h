@@ -25,9 +25,10 @@ struct options {
     const char *node, *to;         /* the NODE argument, and --to */
     const char *tags[FILTERS_MAX]; /* each --tag */
     uint32_t tags_n;
-    const char *state, *except, *expect, *release, *problem, *member;
+    const char *state, *except, *expect, *release, *problem, *member, *zone;
     bool use_tls, all, yes, force, follow, watch, summary, replies;
     int64_t replicas, nodes, last, wait_ms, interval_ms;
+    bool has_interval, has_timeout; /* on the command line */
     const struct command *command;
     char **args; /* the words after the command */
     int args_n;
@@ -134,5 +135,7 @@ enum exit_status run_resume(const struct options *o);
 enum exit_status run_publish(const struct options *o);
 enum exit_status run_ask(const struct options *o);
 enum exit_status run_answer(const struct options *o);
+enum exit_status run_probe(const struct options *o);
+enum exit_status run_checks(const struct options *o);
 
 #endif

@@ -39,7 +39,7 @@ static const struct {
 } command_options[] = {
     {'A', "--all", "For status and create, list every node and problem."},
     {'w', "-w, --watch", "Repeat until interrupted, and show what fits the terminal."},
-    {'M', "--interval DURATION", "With --watch, the time between rounds (default 1s)."},
+    {'M', "--interval DURATION", "For --watch (default 1s) and probe, the time between rounds."},
     {'R', "--replicas N", "For create, the replicas per master (default 0)."},
     {'N', "--nodes N", "For create, first wait until N nodes have joined."},
     {'W', "--wait DURATION", "For create, the limit for each wait on gossip (default 2m)."},
@@ -53,6 +53,7 @@ static const struct {
     {'r', "--release RELEASE", "For members, only those that run this release."},
     {'q', "--problem CODE", "For members, only those that report this problem."},
     {'m', "--member NAME", "For services, only those of the member with this name, IP or ID."},
+    {'z', "--zone ZONE", "For members and services, only those in this availability zone."},
     {'Y', "--summary", "For services, count the instances of each service by state."},
     {'Z', "--replies", "For ask, also wait for one reply of each subscriber."},
     {'L', "--last N", "For events, how many past events to show (default 20)."},

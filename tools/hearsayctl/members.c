@@ -18,7 +18,7 @@ struct member {
 
 static struct hs_reply ask(struct server *s, const struct options *o, struct standing *standing)
 {
-    const char *words[2 + 3 * FILTERS_MAX + 3 * 2] = {"HEARSAY", "MEMBERS"};
+    const char *words[2 + 3 * FILTERS_MAX + 4 * 2] = {"HEARSAY", "MEMBERS"};
     char *keys[FILTERS_MAX];
     size_t n = 2;
     for (uint32_t i = 0; i < o->tags_n; i++, n += 3) {
@@ -26,7 +26,7 @@ static struct hs_reply ask(struct server *s, const struct options *o, struct sta
         words[n + 1] = keys[i] = tag_split(o->tags[i], &words[n + 2]);
     }
     const char *filters[][2] = {
-        {"STATE", o->state}, {"RELEASE", o->release}, {"PROBLEM", o->problem}};
+        {"STATE", o->state}, {"RELEASE", o->release}, {"PROBLEM", o->problem}, {"ZONE", o->zone}};
     for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
         if (filters[i][1] != NULL) {
             words[n++] = filters[i][0];
@@ -166,12 +166,14 @@ static void add_row(struct table *t, const struct member *m, bool is_fleet, bool
     struct hs_reply release = reply_field(m->reply, "release");
     table_add(t, PLAIN, "%.*s", shows_release ? (int)release.n : 0, release.text);
     add_note(t, m->reply);
+    struct hs_reply zone = reply_field(m->reply, "zone");
+    table_add_text(t, PLAIN, zone.text, zone.n);
 }
 
 static void print_members(const struct member *members, size_t n, const struct standing *standing)
 {
-    static const char *const headings[] = {"ID",    "NAME", "ADDRESS", "ROLE",
-                                           "STATE", "TAGS", "RELEASE", "NOTE"};
+    static const char *const headings[] = {"ID",   "NAME",    "ADDRESS", "ROLE", "STATE",
+                                           "TAGS", "RELEASE", "NOTE",    "ZONE"};
     struct table t;
     if (output_is_json()) {
         json_open(NULL, '{');

@@ -19,7 +19,7 @@ void member_json(struct hs_reply reply, const char *const *fields, size_t fields
 void pairs_json(const char *key, struct hs_reply map);
 /* services.c. Writes HEARSAY SERVICES with the user's name and filters, and leaves room for two
  * more words. Returns the number of words. */
-enum { SERVICES_WORDS_MAX = 3 + 2 * FILTERS_MAX + 2 + 2 + 1 + 2 };
+enum { SERVICES_WORDS_MAX = 3 + 2 * FILTERS_MAX + 3 * 2 + 1 + 2 };
 size_t services_request(const struct options *o, const char *words[SERVICES_WORDS_MAX]);
 /* Writes an array with those instances of that command's reply that should get traffic. */
 void services_chosen_json(struct hs_reply list);

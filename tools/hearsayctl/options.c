@@ -26,6 +26,7 @@ static const struct option long_options[] = {
     {"release", 1, NULL, 'r'},
     {"problem", 1, NULL, 'q'},
     {"member", 1, NULL, 'm'},
+    {"zone", 1, NULL, 'z'},
     {"summary", 0, NULL, 'Y'},
     {"replies", 0, NULL, 'Z'},
     {"socket", 1, NULL, 's'},
@@ -54,7 +55,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWy!LfwMOGXYZBFrqm", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWy!LfwMOGXYZBFrqmz", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -92,13 +93,13 @@ static int64_t duration(int letter)
 
 static const char **text_option(struct options *o, struct given *g, int letter)
 {
-    const char *letters = "huPsaUCDEKSOXBFrqm", *at = strchr(letters, letter);
+    const char *letters = "huPsaUCDEKSOXBFrqmz", *at = strchr(letters, letter);
     const char **fields[] = {
         &g->hosts,         &g->hosts,        &g->password_file, &o->remote.socket_path,
         &o->password,      &o->user,         &o->tls.ca_file,   &o->tls.ca_dir,
         &o->tls.cert_file, &o->tls.key_file, &o->remote.sni,    &o->to,
         &o->state,         &o->except,       &o->expect,        &o->release,
-        &o->problem,       &o->member};
+        &o->problem,       &o->member,       &o->zone};
     return at != NULL ? fields[at - letters] : NULL;
 }
 
@@ -198,7 +199,7 @@ static void check_usage(const struct options *o, const struct given *g)
     for (const char *p = tls_options; *p != '\0'; p++)
         if (g->has[(int)*p] && !o->use_tls)
             die(EXIT_CANNOT_ASK, "--%s needs --tls", name_of(*p));
-    if (g->has['M'] && !o->watch)
+    if (g->has['M'] && !o->watch && strchr(o->command->options, 'w') != NULL)
         die(EXIT_CANNOT_ASK, "--interval needs --watch");
     if (o->user != NULL && o->password == NULL)
         die(EXIT_CANNOT_ASK, "--user needs a password: set REDISCLI_AUTH or use --pass-file");
@@ -288,6 +289,8 @@ void options_parse(struct options *o, int argc, char **argv)
     o->force = g.has['!'];
     o->follow = g.has['f'];
     o->watch = g.has['w'];
+    o->has_interval = g.has['M'];
+    o->has_timeout = g.has['t'];
     take_arguments(o, argv + optind + 1, argc - optind - 1);
     o->program_n = (int)hs_min(words_n, o->args_n);
     if (g.password_file != NULL)

@@ -44,7 +44,7 @@ const char *quoted(const char *value);
 /* "" or "s". */
 const char *plural(size_t n);
 
-enum { TABLE_COLUMNS_MAX = 12 };
+enum { TABLE_COLUMNS_MAX = 13 };
 
 struct table {
     struct cell *cells;

@@ -27,11 +27,13 @@ enum {
     REASON,
     OTHER_ZONE,
     CHECK,
+    ZONE,
+    WEIGHT,
     FIELDS
 };
 static const char *const keys[FIELDS] = {
-    "service", "member",   "id",           "address", "port",   "state",      "error",
-    "tags",    "instance", "service_tags", "meta",    "reason", "other-zone", "check"};
+    "service",  "member",       "id",   "address", "port",       "state", "error", "tags",
+    "instance", "service_tags", "meta", "reason",  "other-zone", "check", "zone",  "weight"};
 
 /* False at the end of the list. */
 static bool shift_instance(struct hs_reply *list, struct hs_reply f[FIELDS])
@@ -57,6 +59,9 @@ static void fields_json(const struct hs_reply *f)
         json_text(NULL, tag.text, tag.n);
     json_close(']');
     pairs_json("meta", f[META]);
+    if (f[ZONE].n > 0)
+        json_text("zone", f[ZONE].text, f[ZONE].n);
+    json_number("weight", f[WEIGHT].type == HS_REPLY_NIL ? 1 : f[WEIGHT].number);
 }
 
 void services_chosen_json(struct hs_reply list)
@@ -139,6 +144,8 @@ static void add_row(struct table *t, const struct hs_reply *f, bool has_details)
     /* These columns are left out while they are empty. */
     table_add_text(t, PLAIN, f[REASON].text, is_ready ? 0 : f[REASON].n);
     table_add_text(t, PLAIN, f[CHECK].text, f[CHECK].n);
+    table_add_text(t, PLAIN, f[ZONE].text, f[ZONE].n);
+    table_add_text(t, PLAIN, f[WEIGHT].text, f[WEIGHT].n);
 }
 
 static void print_instances(struct hs_reply list)
@@ -146,9 +153,9 @@ static void print_instances(struct hs_reply list)
     struct table t;
     bool has_details = needs_details(list);
     if (has_details)
-        table_init(&t, WORDS(COLUMNS, "INSTANCE", "TAGS", "REASON", "CHECK"));
+        table_init(&t, WORDS(COLUMNS, "INSTANCE", "TAGS", "REASON", "CHECK", "ZONE", "WEIGHT"));
     else
-        table_init(&t, WORDS(COLUMNS, "REASON", "CHECK"));
+        table_init(&t, WORDS(COLUMNS, "REASON", "CHECK", "ZONE", "WEIGHT"));
     for (struct hs_reply f[FIELDS]; shift_instance(&list, f);)
         add_row(&t, f, has_details);
     table_print(&t);
@@ -194,12 +201,17 @@ static void json_summary(struct hs_reply list)
 
 /* ---- the commands ---- */
 
+static bool has_filter(const struct options *o)
+{
+    return o->tags_n > 0 || o->state != NULL || o->member != NULL || o->zone != NULL;
+}
+
 size_t services_request(const struct options *o, const char *words[SERVICES_WORDS_MAX])
 {
     size_t n = 0;
     words[n++] = "HEARSAY";
     words[n++] = "SERVICES";
-    if (o->args_n > 0 || o->tags_n > 0 || o->state != NULL || o->summary || o->member != NULL)
+    if (o->args_n > 0 || has_filter(o) || o->summary)
         words[n++] = o->args_n > 0 ? o->args[0] : "*";
     for (uint32_t i = 0; i < o->tags_n; i++) {
         words[n++] = "TAG";
@@ -212,6 +224,10 @@ size_t services_request(const struct options *o, const char *words[SERVICES_WORD
     if (o->member != NULL) {
         words[n++] = "MEMBER";
         words[n++] = o->member;
+    }
+    if (o->zone != NULL) {
+        words[n++] = "ZONE";
+        words[n++] = o->zone;
     }
     if (o->summary)
         words[n++] = "SUMMARY";
@@ -244,7 +260,7 @@ enum exit_status run_services(const struct options *o)
         json_close('}');
     } else if (list.number > 0) {
         (o->summary ? print_summary : print_instances)(list);
-    } else if (o->tags_n > 0 || o->state != NULL || o->member != NULL) {
+    } else if (has_filter(o)) {
         say_line(PLAIN, "No instance matches");
     } else {
         say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");

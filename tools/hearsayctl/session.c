@@ -23,8 +23,8 @@ const struct entry_point *session_entry(const struct session *w)
     return &w->options->entries[(w->connects_n - 1) % w->options->entries_n];
 }
 
-bool session_call(struct session *w, const char *const *words, size_t words_n,
-                  struct hs_reply *reply)
+bool session_try(struct session *w, const char *const *words, size_t words_n,
+                 struct hs_reply *reply)
 {
     const struct options *o = w->options;
     struct server *s = &w->server;
@@ -44,11 +44,20 @@ bool session_call(struct session *w, const char *const *words, size_t words_n,
         return false;
     }
     server_require_access(s, reply);
-    server_require_success(s, reply);
-    if (reply->type != HS_REPLY_ARRAY)
-        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to %s %s", s->address, words[0], words[1]);
     if (w->is_waiting)
         fprintf(stderr, "hearsayctl: %s answers\n", s->address);
     w->is_waiting = false;
+    return true;
+}
+
+bool session_call(struct session *w, const char *const *words, size_t words_n,
+                  struct hs_reply *reply)
+{
+    struct server *s = &w->server;
+    if (!session_try(w, words, words_n, reply))
+        return false;
+    server_require_success(s, reply);
+    if (reply->type != HS_REPLY_ARRAY)
+        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to %s %s", s->address, words[0], words[1]);
     return true;
 }

@@ -15,8 +15,11 @@ struct session {
     bool is_waiting; /* the user has been told that the node does not answer */
 };
 
-/* Connects if necessary, and sends a command whose reply is an array. Returns false if the node
- * cannot answer now. An error that needs the operator ends the program. */
+/* Connects if necessary, and sends a command. Returns false if the node cannot answer now. A denial
+ * of access ends the program. */
+bool session_try(struct session *w, const char *const *words, size_t words_n,
+                 struct hs_reply *reply);
+/* The same for a command whose reply is an array. Any other reply ends the program. */
 bool session_call(struct session *w, const char *const *words, size_t words_n,
                   struct hs_reply *reply);
 
