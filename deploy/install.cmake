@@ -23,6 +23,10 @@ set(CONF %i)
 set(DIR hearsay/%i)
 configure_file(deploy/systemd/hearsayd.service.in ${made}/hearsayd@.service @ONLY)
 
+configure_file(deploy/systemd/hearsay-probe@.service ${made}/hearsay-probe@.service COPYONLY)
+configure_file(deploy/consul-bridge/hearsay-consul-bridge.service
+               ${made}/hearsay-consul-bridge.service COPYONLY)
+
 string(TIMESTAMP DEB_DATE "%a, %d %b %Y %H:%M:%S +0000" UTC)
 configure_file(deploy/debian/changelog.in ${made}/changelog.Debian @ONLY)
 add_custom_command(
@@ -54,6 +58,8 @@ install(FILES deploy/systemd/agent.conf DESTINATION lib/systemd/system/hearsayd@
 install(PROGRAMS deploy/alive deploy/kubernetes/hand-over deploy/kubernetes/meet-peers
                  deploy/kubernetes/reload-keys
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
+install(DIRECTORY deploy/consul-bridge DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay
+        USE_SOURCE_PERMISSIONS REGEX "[.]service$|__pycache__" EXCLUDE)
 install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules.yml
               deploy/grafana-dashboard.json deploy/kubernetes/agent-sidecar.yaml
               deploy/hearsay-modules.conf deploy/kubernetes/example-pod.yaml

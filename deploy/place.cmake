@@ -27,9 +27,11 @@ foreach(name hearsay.conf guard.conf agent.conf fleet.conf)
 endforeach()
 install_configuration(logrotate.conf "${etc}/logrotate.d" hearsay)
 
-foreach(unit hearsayd.service hearsayd@.service)
+foreach(unit hearsayd.service hearsayd@.service hearsay-probe@.service
+             hearsay-consul-bridge.service)
   file(READ ${made}/${unit} text)
-  string(REPLACE "/usr/bin/hearsayd" "${CMAKE_INSTALL_PREFIX}/bin/hearsayd" text "${text}")
+  string(REPLACE "/usr/bin/hearsay" "${CMAKE_INSTALL_PREFIX}/bin/hearsay" text "${text}")
+  string(REPLACE "=/usr/share/" "=${CMAKE_INSTALL_PREFIX}/share/" text "${text}")
   string(REPLACE "/etc/hearsay/" "${etc}/hearsay/" text "${text}")
   file(WRITE ${made}/placed/${unit} "${text}")
   file(INSTALL DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system TYPE FILE

@@ -22,7 +22,7 @@ verb_consul() {
         /usr/bin/python3 tests/consul/watch_benchmark.py "${@:2}"
         return
     fi
-    need python3-consul2
+    need python3-consul2 nginx nftables
     consul_programs traefik prometheus # Debian's Prometheus has no Consul discovery
     consul_programs vault nomad
     npm_install $CONSUL_DIR/npm tests/consul/package.json
