@@ -204,7 +204,7 @@ const char *mode_conflict(const struct options *o)
     if (o->instance_tags > 0 && o->services == 0)
         return "--instance-tags needs --services of at least 1";
     if (o->host_services > 0 &&
-        (o->services == 0 || o->services + o->host_services > HS_INSTANCES_MAX))
+        (o->services == 0 || o->services + o->host_services > HS_NARROW_INSTANCES_MAX))
         return "--host-services needs --services of at least 1, and the two may add up to 64";
     if (o->watchers > 0 && o->host_services == 0)
         return "--watchers needs --host-services of at least 1";

@@ -102,10 +102,10 @@ static const struct row {
     {"asks", RATE, AT(asks), 0, RATE_MAX},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
-    {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
+    {"services", NUMBER, AT(services), 0, HS_NARROW_INSTANCES_MAX},
     {"service-size", NUMBER, AT(service_size), 1, SERVICE_SLOTS},
     {"zones", NUMBER, AT(zones), 0, PEERS_MAX},
-    {"host-services", NUMBER, AT(host_services), 0, HS_INSTANCES_MAX},
+    {"host-services", NUMBER, AT(host_services), 0, HS_NARROW_INSTANCES_MAX},
     {"watchers", NUMBER, AT(watchers), 0, 4096}, /* the target's limit of waiting queries */
     {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
     {"churn", RATE, AT(churn), 0, CHURN_MAX},

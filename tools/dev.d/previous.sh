@@ -51,7 +51,8 @@ previous_upgrade() {
 previous_peers() {
     local file
     previous_build
-    for file in tests/daemon/previous_peers.py tests/hosts/previous_agents.py; do
+    for file in tests/daemon/previous_peers.py tests/hosts/previous_agents.py \
+        tests/discovery/previous_limits.py; do
         HS_OTHER_HEARSAYD=$PREVIOUS_HEARSAYD $file || die "$file has failed"
     done
 }

@@ -132,8 +132,10 @@ TEST(the_largest_member_announces_what_a_real_member_accepts)
     char text[HS_SERVICES_SIZE];
     struct hs_services_summary summary;
 
-    r = (struct roster){
-        .places_n = 1, .services_each = HS_INSTANCES_MAX, .service_size = 1, .instance_tags_n = 16};
+    r = (struct roster){.places_n = 1,
+                        .services_each = HS_NARROW_INSTANCES_MAX,
+                        .service_size = 1,
+                        .instance_tags_n = 16};
     ck_assert(roster_init(&r, 1));
     roster_start(&r, 0);
     const char *announced = hs_services_from_wire(text, roster_put_services(&r, 0, text));
@@ -141,7 +143,7 @@ TEST(the_largest_member_announces_what_a_real_member_accepts)
     r.members[0].revision++;
     roster_define(&r, 0);
     const struct hs_definitions *d = roster_definitions(&r, 0, summary.hash);
-    ck_assert(d != NULL && d->n == HS_INSTANCES_MAX && d->checks_n == summary.n);
+    ck_assert(d != NULL && d->n == HS_NARROW_INSTANCES_MAX && d->checks_n == summary.n);
     ck_assert_ptr_null(hs_definitions_check(d->fields));
     roster_fini(&r);
 }
