@@ -142,8 +142,10 @@ enum rule_kind {
     RULE_CLOG,
     RULE_FLAKY,
     RULE_LOSSY,
-    RULE_FIREWALL,
-    RULE_REJECT
+    RULE_FIREWALL, /* this rule and the following ones concern only new connections */
+    RULE_REJECT,
+    RULE_KEY,
+    RULE_SHED
 };
 
 struct rule {  /* for frames from a node in `from` to one in `to` */
@@ -202,7 +204,8 @@ struct node {
     struct hs_prefilter_table *table; /* as its reactors would have it, or NULL */
     enum software software;
     bool running, unplugged;
-    bool has_asks; /* its last process */
+    bool has_asks;   /* its last process */
+    bool is_usurped; /* by a second fleet, which has the same seeds */
     uint32_t life;
     int64_t paused_until, stopped_at;
     int64_t event_cost_us;  /* 0 unless the node is starved */

@@ -64,8 +64,8 @@ static struct island *find_islands(const struct hs_sim *s)
         for (uint32_t b = 0; all[a].first != HS_NIL && b < s->n; b++) {
             all[all[a].first].is_broken |=
                 a != b && all[a].first == all[b].first && !works(s, a, b);
-            all[b].is_walled |= a != b && (net_amount(s, RULE_FIREWALL, a, b) != 0 ||
-                                           net_amount(s, RULE_REJECT, a, b) != 0);
+            for (enum rule_kind kind = RULE_FIREWALL; kind <= RULE_SHED; kind++)
+                all[b].is_walled |= a != b && net_amount(s, kind, a, b) != 0;
         }
     }
     for (uint32_t i = 0; i < s->n; i++) {

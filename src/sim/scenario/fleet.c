@@ -131,6 +131,7 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
         boot(s, i, n->fleet.backup, false);
     } else {
         struct hs_topo *file = is(verb, "clone") ? read_disk(s, source) : world_fresh_topo(s);
+        n->is_usurped = is(verb, "usurp");
         boot(s, i, file,
              is(verb, "replace") && n->addr >= FLEET_SEEDS &&
                  s->addrs_n + HS_SIM_STEPS_MAX < s->addrs_max);
@@ -142,7 +143,8 @@ bool fleet_is_statement(const char *verb)
 {
     return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
            is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber") ||
-           is(verb, "measure") || is(verb, "snapshot") || is(verb, "revert") || is(verb, "fork");
+           is(verb, "measure") || is(verb, "snapshot") || is(verb, "revert") || is(verb, "fork") ||
+           is(verb, "usurp");
 }
 
 /* "VERB SET", or "clone|fork NODE to SET". */

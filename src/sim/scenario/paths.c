@@ -24,8 +24,9 @@ static void invert(struct hs_sim *s, const uint8_t *a, uint8_t *b)
         b[i] = a[i] == 0;
 }
 
-/* "partition A | B", or "partition A": from all others. */
-static bool partition(struct hs_sim *s, const struct words *w, uint8_t *a, uint8_t *b)
+/* "partition A | B", or "partition A": from all others. "rekey A" is like the latter. */
+static bool partition(struct hs_sim *s, const struct words *w, enum rule_kind kind, uint8_t *a,
+                      uint8_t *b)
 {
     uint32_t bar = word_at(w, "|");
 
@@ -36,7 +37,7 @@ static bool partition(struct hs_sim *s, const struct words *w, uint8_t *a, uint8
     } else if (!two_sets(s, w, bar, w->n, a, b)) {
         return false;
     }
-    return net_rule(s, &(struct rule){.kind = RULE_BLOCK, .both = true, .from = a, .to = b});
+    return net_rule(s, &(struct rule){.kind = kind, .amount = 1, .both = true, .from = a, .to = b});
 }
 
 /* What a path of this verb suffers. */
@@ -84,17 +85,21 @@ bool paths_apply(struct hs_sim *s, const struct words *w, uint8_t *a, uint8_t *b
     const char *verb = w->w[0];
 
     if (strcmp(verb, "partition") == 0)
-        return partition(s, w, a, b);
+        return partition(s, w, RULE_BLOCK, a, b);
     if (strcmp(verb, "cut") == 0) { /* one way only */
         return two_sets(s, w, word_at(w, "->"), w->n, a, b) &&
                net_rule(s, &(struct rule){.kind = RULE_BLOCK, .from = a, .to = b});
     }
-    if (strcmp(verb, "firewall") == 0 || strcmp(verb, "reject") == 0) { /* only new connections */
-        enum rule_kind kind = strcmp(verb, "reject") == 0 ? RULE_REJECT : RULE_FIREWALL;
+    if (is(verb, "firewall") || is(verb, "reject") || is(verb, "shed")) { /* only new connections */
+        enum rule_kind kind = is(verb, "reject") ? RULE_REJECT
+                              : is(verb, "shed") ? RULE_SHED
+                                                 : RULE_FIREWALL;
 
         return two_sets(s, w, word_at(w, "->"), w->n, a, b) &&
                net_rule(s, &(struct rule){.kind = kind, .amount = 1, .from = a, .to = b});
     }
+    if (is(verb, "rekey"))
+        return partition(s, w, RULE_KEY, a, b);
     if (strcmp(verb, "slow") == 0 || strcmp(verb, "clog") == 0 || strcmp(verb, "flaky") == 0 ||
         strcmp(verb, "lossy") == 0)
         return impair(s, w, a, b);

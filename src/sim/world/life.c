@@ -29,6 +29,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     struct hs_core_conf conf = s->conf;
 
     software_configure(n->software, &o, &conf);
+    conf.cluster_name += n->is_usurped;
     if (s->opts.zones_n > 0)
         snprintf(conf.zone, sizeof(conf.zone), "zone%u", zone_of_host(s, i));
     n->has_asks = n->software != SOFTWARE_REDIS;

@@ -241,12 +241,12 @@ void net_send(struct hs_sim *s, uint32_t i, struct hs_link l, struct frame *f)
 
 /* ---- connecting ---- */
 
-static void post_dial_failed(struct hs_sim *s, uint32_t i, struct hs_dial d, bool refused,
-                             int64_t at)
+static void post_dial_failed(struct hs_sim *s, uint32_t i, struct hs_dial d,
+                             enum hs_dial_outcome outcome, int64_t at)
 {
     uint32_t ev = event_take(s, EV_DIAL_FAILED, i);
 
-    event_at(s, ev)->outcome = refused ? HS_DIAL_REFUSED : HS_DIAL_ERROR;
+    event_at(s, ev)->outcome = (uint8_t)outcome;
     event_at(s, ev)->dial = d;
     event_push(s, ev, at);
 }
@@ -264,11 +264,11 @@ void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         late = net_again(s, i, to, SYN_RETRY_US) + net_again(s, to, i, SYN_RETRY_US);
     if (to == HS_NIL || net_blocked(s, i, to) || net_blocked(s, to, i) || late >= given_up ||
         net_amount(s, RULE_FIREWALL, i, to) != 0) {
-        post_dial_failed(s, i, a->connect.dial, false, s->now + given_up);
+        post_dial_failed(s, i, a->connect.dial, HS_DIAL_ERROR, s->now + given_up);
         return;
     }
     if (net_amount(s, RULE_REJECT, i, to) != 0) {
-        post_dial_failed(s, i, a->connect.dial, true, s->now + net_delay(s, i, to));
+        post_dial_failed(s, i, a->connect.dial, HS_DIAL_REFUSED, s->now + net_delay(s, i, to));
         return;
     }
     ev = event_take(s, EV_SYN, i);
@@ -307,16 +307,21 @@ void net_syn(struct hs_sim *s, const struct event *syn_in)
     int64_t back = s->now + net_delay(s, (uint32_t)syn.number, i);
 
     if (j == HS_NIL || !s->nodes[j].running) {
-        post_dial_failed(s, i, syn.dial, j != HS_NIL && !s->nodes[j].unplugged, back);
+        bool is_refused = j != HS_NIL && !s->nodes[j].unplugged;
+        post_dial_failed(s, i, syn.dial, is_refused ? HS_DIAL_REFUSED : HS_DIAL_ERROR, back);
+        return;
+    }
+    if (net_amount(s, RULE_KEY, i, j) != 0) {
+        post_dial_failed(s, i, syn.dial, HS_DIAL_REJECTED, back);
         return;
     }
     if (!take_end(s, i, j, &mine)) {
-        post_dial_failed(s, i, syn.dial, false, back);
+        post_dial_failed(s, i, syn.dial, HS_DIAL_ERROR, back);
         return;
     }
     if (!take_end(s, j, i, &theirs)) {
         net_free_end(s, i, mine);
-        post_dial_failed(s, i, syn.dial, false, back);
+        post_dial_failed(s, i, syn.dial, HS_DIAL_ERROR, back);
         return;
     }
     s->r.connections++;
@@ -325,9 +330,15 @@ void net_syn(struct hs_sim *s, const struct event *syn_in)
     from_them->far = mine;
     from_me->free_at = from_them->up_at = s->now;
     from_them->free_at = from_me->up_at = back;
-    if (s->opts.handshake_us == 0)
+    bool is_shed = net_amount(s, RULE_SHED, i, j) != 0;
+
+    if (s->opts.handshake_us == 0 && !is_shed)
         post_up(s, j, theirs, &syn, false, s->now);
     post_up(s, i, mine, &syn, true, back);
+    if (is_shed) {
+        net_free_end(s, j, theirs);
+        break_link(s, i, mine);
+    }
 }
 
 void net_heal(struct hs_sim *s)
