@@ -76,7 +76,8 @@ hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks wire_ask wire_checkpoint linger USES base)
 hs_module(format/resp)
-hs_module(format/topo HEADERS topo self_report topo_oddities node_line tags USES base wire)
+hs_module(format/topo HEADERS topo own_standing self_report topo_oddities node_line tags
+          USES base wire)
 hs_module(services/definitions HEADERS definitions services offer deltas USES base wire)
 hs_module(services/catalog HEADERS catalog selection USES base topo definitions)
 hs_module(services/registry USES base sync definitions)

@@ -92,6 +92,7 @@ static int check_contacts(struct target *t)
 {
     struct hs_reply status;
 
+    target_await_founding(t);
     if (!target_is_fleet(t) || TARGET_CALL(t, "HEARSAY", "SERVICES", "none") != NULL)
         return 0;
     const char *calls = TARGET_CALL(t, "INFO", "commandstats");

@@ -151,7 +151,22 @@ int target_attach(struct target *t, const struct options *o)
     if (target_identify(t) == NULL && strncmp(t->error, "NOAUTH", 6) == 0)
         return refuse("cannot use %s port %u: %s Set REDISCLI_AUTH or use --pass.", o->host,
                       o->port, t->error);
+    if (t->is_hearsay)
+        target_await_founding(t);
     return 0;
+}
+
+void target_await_founding(struct target *t)
+{
+    enum { FOUNDED_S = 7, POLL_MS = 100 };
+
+    for (struct hs_reply status; !is_interrupted; sleep_ms(POLL_MS)) {
+        const char *info = TARGET_CALL(t, "INFO", "server");
+        if (info == NULL || info_number(info, "uptime_in_seconds") >= FOUNDED_S ||
+            !TARGET_ASK(t, &status, "HEARSAY", "STATUS", "MYSELF") ||
+            reply_value(status, "fleet").n == 0 || reply_value(status, "has-list").number != 0)
+            return;
+    }
 }
 
 void target_close(struct target *t)

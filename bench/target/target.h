@@ -69,6 +69,8 @@ struct target {
 bool target_open(struct target *t, const struct options *o);
 /* Opens and identifies a target that the run will not change. A frozen target fails in seconds. */
 int target_attach(struct target *t, const struct options *o);
+/* A fleet member that has just started may need 5 s for its member list. */
+void target_await_founding(struct target *t);
 void target_close(struct target *t);
 /* Opens another authenticated client connection. Any thread may call it. */
 bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_MAX]);

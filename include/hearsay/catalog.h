@@ -199,11 +199,11 @@ static inline bool hs_catalog_is_in_service(const struct hs_topo_node *n)
 enum hs_instance_state hs_instance_state(const struct hs_catalog_service *service,
                                          const struct hs_instance *in);
 uint32_t hs_catalog_passing(const struct hs_catalog_service *service);
-/* Whether the node may answer for a service, or with NULL for all services. A rejected member
+/* Whether the node may answer for a service, or with NULL for all services. An unjoined member
  * cannot know that a service has no instance. */
 static inline bool hs_catalog_can_answer(const struct hs_topo *t, const char *name)
 {
-    if (!t->has_list || t->exclusion != HS_EXCLUDED_REJECTED)
+    if (!t->has_list || hs_rights_of(t->standing).denies)
         return t->has_list;
     const struct hs_catalog_service *service = name != NULL ? hs_catalog_find(t, name) : NULL;
 

@@ -123,8 +123,8 @@ struct hs_topo_stream hs_core_last_stream(const struct hs_core *c);
 
 /* Whether the node is leaving its fleet. Its caller must then refuse PUBLISH. */
 bool hs_core_is_leaving(const struct hs_core *c);
-/* The caller must fail each PUBLISH of an excluded node, because no member would get it. */
-enum hs_exclusion hs_core_exclusion(const struct hs_core *c);
+/* The caller must hold or fail a PUBLISH as hs_rights_of() says, or no member might get it. */
+enum hs_own_standing hs_core_standing(const struct hs_core *c);
 /* Pub/sub retransmission buffer: HS_FRAME_FLOOR-byte blocks, plus spares for blocks being sent. */
 enum { HS_REPAIR_MIB = 32, HS_LENT_BLOCKS_MAX = 8 };
 uint8_t *hs_core_runs(const struct hs_core *c);

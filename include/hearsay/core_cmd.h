@@ -219,8 +219,8 @@ enum hs_cmd_err {
     HS_CMD_ERR_ASKS_FULL,     /* owner thread: too many open asks, or no memory for an ask */
     HS_CMD_ERR_ASK_HELD,      /* owner thread: backpressure has held an ask until its timeout */
     HS_CMD_ERR_NO_LIST,       /* owner thread: the audience of an ask is unknown */
-    HS_CMD_ERR_LEFT,          /* owner thread: HS_EXCLUDED_LEFT; number: unpublished messages */
-    HS_CMD_ERR_REJECTED,      /* owner thread: HS_EXCLUDED_REJECTED; number: the same */
+    HS_CMD_ERR_LEFT,          /* owner thread: HS_OWN_LEFT; number: unpublished messages */
+    HS_CMD_ERR_UNJOINED,      /* owner thread: HS_OWN_UNJOINED; number: the same */
     HS_CMD_ERR_NO_QUESTION,   /* owner thread: no ask awaits this reply */
     HS_CMD_ERR_STOPPING,      /* owner thread: shutting down; number: unpublished messages */
 };

@@ -10,6 +10,7 @@
 #define HEARSAY_TOPO_H
 
 #include "hearsay/base.h"
+#include "hearsay/own_standing.h"
 #include "hearsay/tags.h"
 #include "hearsay/topo_oddities.h"
 #include "hearsay/wire.h"
@@ -176,13 +177,6 @@ struct hs_topo_stream {
     uint64_t first_ms, last_ms; /* Unix ms */
 };
 
-/* Why a running fleet member takes no part in its fleet. A member that is cut off is included. */
-enum hs_exclusion {
-    HS_INCLUDED,
-    HS_EXCLUDED_LEFT,     /* after a leave or a reset, while the process keeps running */
-    HS_EXCLUDED_REJECTED, /* the seeds can be reached, and do not admit the member */
-};
-
 enum { HS_SEEDS_MAX = 128 };
 
 /* The services that had no passing instance when a member left with a failing instance. */
@@ -222,8 +216,8 @@ struct hs_topo {
     bool was_removed;  /* its fleet has removed the local node, which has not joined again */
     bool was_admitted; /* this process has been a member of its fleet, and was not removed */
     enum hs_life life; /* the local node's life-cycle state */
-    enum hs_exclusion exclusion;
-    bool is_cut_off;            /* the local fleet member may not hear most of its fleet */
+    enum hs_own_standing standing;
+    int64_t contact_ms;         /* while it is apart: Unix ms of its last contact with its fleet */
     uint32_t clones_n;          /* how often the local node has yielded its ID to a clone */
     struct hs_topo_seeds seeds; /* of a fleet member */
     bool is_unhealthy;          /* the local fleet member misses many replies, and accuses nobody */

@@ -299,6 +299,7 @@ void daemon_sockets_close(const struct daemon *d);
 
 /* readiness.c. Both return an exit code. */
 int daemon_serve_clients(struct daemon *d);
+void daemon_announce_founding(const struct daemon *d);
 /* Sets *due_ms to the mono time of the next call, or to INT64_MAX. */
 int daemon_readiness_review(struct daemon *d, int64_t *due_ms);
 

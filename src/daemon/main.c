@@ -65,6 +65,7 @@ static void announce(const struct daemon *d)
     for (uint32_t i = 0; i < d->loaded.warnings_n; i++)
         hs_log(HS_LOG_WARNING, "%s", d->loaded.warnings[i]);
     announce_node(d);
+    daemon_announce_founding(d);
     hs_log(HS_LOG_NOTICE,
            "Reactors %" PRIu32 "%s, prepared for %" PRIu32 " nodes and %" PRIu32 " clients%s%s",
            d->reactors_n, c->inline_reactor ? " (inline)" : "", c->nodes_max, c->maxclients,

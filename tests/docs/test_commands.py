@@ -77,7 +77,9 @@ def on_one_member(lines, text):
     return ON_PATH + shell(
         f"export HEARSAY_ADDR=127.0.0.1:7380\ncat > fleet.conf <<EOF\n{lines}EOF\n"
         "hearsayd fleet.conf --fleet prod --port 7380 --bind 127.0.0.1 --pidfile pid"
-        " --daemonize yes") + text + shell("kill $(cat pid) $(jobs -p)")
+        " --daemonize yes --logfile log\n"
+        "until grep -q 'has the member list' log; do sleep 0.1; done") + text + shell(
+        "kill $(cat pid) $(jobs -p)")
 
 
 def sizing(*titles):

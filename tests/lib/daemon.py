@@ -144,7 +144,10 @@ class Node(lib.Server):
         return super().start()
 
     def is_up(self):
-        return "Ready to accept connections:" in self.read_log()
+        """The founder of a fleet is up once its wait has ended."""
+        log = self.read_log()
+        return "Ready to accept connections:" in log and (
+            "has no seeds, and knows no" not in log or "has the member list." in log)
 
     def conf(self, name="nodes.conf"):
         with open(os.path.join(self.dir, name), encoding="utf-8") as f:

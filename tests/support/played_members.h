@@ -38,10 +38,10 @@ static inline uint64_t played_key(uint32_t i)
     return hs_wire_id_hash(0, played_member(i).id.hex);
 }
 
-enum hs_exclusion hs_core_exclusion(const struct hs_core *c)
+enum hs_own_standing hs_core_standing(const struct hs_core *c)
 {
     (void)c;
-    return HS_INCLUDED;
+    return HS_OWN_MEMBER;
 }
 
 bool hs_core_knows_audience(const struct hs_core *c)

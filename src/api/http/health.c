@@ -2,7 +2,8 @@
  *
  * /healthz fails only when a restart can help: the owner thread is stalled, or a save hangs. A
  * full disk is no reason, and neither is the state of the cluster. A fleet member works without its
- * disk. /readyz also fails while the verdict is down or unknown, or a fleet member has no list.
+ * disk. /readyz also fails while the verdict is down or unknown, or a fleet member's standing
+ * or its lack of a list forbids it.
  */
 #include "http_int.h"
 
@@ -38,7 +39,8 @@ bool http_is_ready(const struct hs_status_report *h, char *why, size_t n)
     if (!http_is_healthy(h, why, n))
         return false;
     const struct hs_topo *t = h->facts.topo;
-    if (r->verdict <= HS_HEALTH_DEGRADED && ((t->is_fleet && !t->has_list) || t->is_rejoining)) {
+    bool is_ready = hs_rights_of(t->standing).is_ready && t->has_list && !t->is_rejoining;
+    if (r->verdict <= HS_HEALTH_DEGRADED && t->is_fleet && !is_ready) {
         snprintf(why, n, "not ready: %s", r->summary);
         return false;
     }

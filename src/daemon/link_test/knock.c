@@ -62,7 +62,7 @@ static const struct hs_topo_node *other_member(const struct knock *k,
     const struct hs_topo *t = view->topo;
     uint64_t start = hs_hash(&now_ms, sizeof(now_ms));
 
-    for (uint32_t i = 0; i < t->nodes_n && !t->is_cut_off; i++) {
+    for (uint32_t i = 0; i < t->nodes_n && !hs_rights_of(t->standing).is_apart; i++) {
         const struct hs_topo_node *n = &t->nodes[(start + i) % t->nodes_n];
         if (n != t->nodes && hs_self_report_counts(n) && hs_topo_self_report(n)[0] != '\0' &&
             !n->is_restarting && may_dial(view, n) && !was_tried(k, n) &&

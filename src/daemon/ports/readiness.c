@@ -26,6 +26,18 @@ static enum readiness readiness_of(struct daemon *d)
     return !answers ? LACKS_LIST : is_rejoining ? ANSWERS : IS_READY;
 }
 
+static bool is_founder(const struct daemon *d)
+{
+    return hs_conf_is_fleet(&d->conf) && d->conf.join_n == 0 && d->boot_nodes_n <= 1;
+}
+
+void daemon_announce_founding(const struct daemon *d)
+{
+    if (is_founder(d))
+        hs_log(HS_LOG_NOTICE, "This member has no seeds, and knows no other member. It answers "
+                              "within 5 s, in which a running fleet can find it.");
+}
+
 int daemon_serve_clients(struct daemon *d)
 {
     int code = daemon_start_metrics(d);
@@ -51,6 +63,8 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
     if (d->defers_clients && (answers || now_ms >= d->started_ms + HOLD_MS))
         code = daemon_serve_clients(d);
     if (is_ready && code == DAEMON_OK) {
+        if (is_founder(d))
+            hs_log(HS_LOG_NOTICE, "This member has the member list.");
         daemon_status_review(d, STATUS_BECOMES_READY);
     } else if (now_ms >= d->extends_ms) {
         d->extends_ms = now_ms + EXTEND_EVERY_MS;
@@ -60,8 +74,8 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
         d->status_due_ms = now_ms + STATUS_MS;
         daemon_status_review(d, STATUS_WAITS);
     }
-    *due_ms = d->defers_clients                           ? now_ms + HOLD_STEP_MS
-              : !is_ready && daemon_has_systemd(&d->conf) ? now_ms + STEP_MS
-                                                          : INT64_MAX;
+    *due_ms = d->defers_clients                                              ? now_ms + HOLD_STEP_MS
+              : !is_ready && (daemon_has_systemd(&d->conf) || is_founder(d)) ? now_ms + STEP_MS
+                                                                             : INT64_MAX;
     return code;
 }

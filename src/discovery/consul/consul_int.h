@@ -56,6 +56,8 @@ const char *refusal_text(const struct refusal *r, char text[2 * WHY_SIZE]);
  * left out. NULL: no memory. */
 struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *), void *owner,
                                   const char *type, uint64_t index);
+/* Makes the headers of a response with an index say since when this member is apart. */
+bool reply_set_apart(struct MHD_Response *r, const struct hs_topo *t);
 enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char *text,
                            uint64_t index);
 

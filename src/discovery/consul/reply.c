@@ -48,6 +48,16 @@ struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *),
     return NULL;
 }
 
+bool reply_set_apart(struct MHD_Response *r, const struct hs_topo *t)
+{
+    char number[24];
+    snprintf(number, sizeof(number), "%" PRId64, hs_max(hs_clock().wall.ms - t->contact_ms, 1));
+    return MHD_del_response_header(r, "X-Consul-KnownLeader", "true") == MHD_YES &&
+           MHD_del_response_header(r, "X-Consul-LastContact", "0") == MHD_YES &&
+           MHD_add_response_header(r, "X-Consul-KnownLeader", "false") == MHD_YES &&
+           MHD_add_response_header(r, "X-Consul-LastContact", number) == MHD_YES;
+}
+
 enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char *text,
                            uint64_t index)
 {

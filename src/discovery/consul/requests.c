@@ -233,11 +233,18 @@ static enum MHD_Result await_rendering(struct hs_consul *s, struct request *q)
                                       : send_unavailable(q, HS_RENDER_NO_MEMORY);
 }
 
-static enum MHD_Result send_topic(struct hs_consul *s, struct request *q, uint64_t asked)
+static enum MHD_Result send_topic(struct hs_consul *s, struct request *q, uint64_t asked,
+                                  const struct hs_topo *topo)
 {
     struct topic *t = q->topic;
     uint64_t index = index_for_client(asked, t->index);
-    struct MHD_Response *response = index == t->index ? t->response : topics_respond(t, index);
+    bool is_apart = hs_rights_of(topo->standing).is_apart;
+    struct MHD_Response *response =
+        index == t->index && !is_apart ? t->response : topics_respond(t, index);
+    if (response != NULL && is_apart && !reply_set_apart(response, topo)) {
+        MHD_destroy_response(response);
+        response = NULL;
+    }
     if (response == NULL)
         return send_unavailable(q, HS_RENDER_NO_MEMORY);
     clients_set_receiving(s, q->connection, t->text != NULL ? t->body_n : 0);
@@ -282,7 +289,7 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
             s->reviewed = 0; /* the last review may have seen the change, but not this request */
         return block(s, q, query->wait_ms, t->index);
     }
-    return t->response != NULL ? send_topic(s, q, query->index) : await_rendering(s, q);
+    return t->response != NULL ? send_topic(s, q, query->index, view->topo) : await_rendering(s, q);
 }
 
 static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
@@ -297,6 +304,10 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
         return send_unavailable(q, query->endpoint >= AGENT_SERVICES && s->node.first_change != 0
                                        ? "this node has just started, and is loading its instances"
                                        : HS_CATALOG_NO_LIST);
+    if (query->endpoint < STATUS_LEADER && hs_rights_of(view->topo->standing).is_apart &&
+        query_flag(q->connection, "consistent") != 0)
+        return reply_text(q->connection, MHD_HTTP_INTERNAL_SERVER_ERROR,
+                          "No cluster leader: this node is cut off from its fleet", 0);
     if (q->topic == NULL) {
         refer(s, q, topics_get(&s->topics, query));
         if (q->topic == NULL)

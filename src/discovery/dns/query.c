@@ -89,7 +89,7 @@ static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const
         return HS_DNS_SERVFAIL;
     bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry) ||
                   find_own_api(view, name, from, &entry);
-    if (view->topo->exclusion == HS_EXCLUDED_REJECTED && !(exists && has_instances(&entry)))
+    if (!hs_rights_of(view->topo->standing).denies && !(exists && has_instances(&entry)))
         return HS_DNS_SERVFAIL;
     r->ttl_s = view->conf.dns_ttl_s;
     r->name_off = LDNS_HEADER_SIZE;

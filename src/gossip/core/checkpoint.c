@@ -21,6 +21,7 @@ enum {
     SELF_FAILED_AT,
     SELF_STEADY_AT,
     SELF_WAITS_UNTIL, /* the end of a running wait for a witness, or 0 */
+    SELF_IS_MEMBER,   /* by its standing; 2.0.0 does not say */
 };
 enum {
     PEER_STATE,
@@ -61,6 +62,7 @@ static void put_self(const struct hs_core *c, struct hs_checkpoint_writer *w)
     v[SELF_FAILED_AT] = f->health.failed_at;
     v[SELF_STEADY_AT] = f->health.steady_at;
     v[SELF_WAITS_UNTIL] = f->restart.awaits_witness ? f->restart.excuses_until : 0;
+    v[SELF_IS_MEMBER] = f->standing == HS_OWN_MEMBER || f->standing == HS_OWN_CUT_OFF;
     hs_wire_checkpoint_put(w, &e);
 }
 
@@ -285,6 +287,8 @@ static void restore_self(struct hs_core *c, const int64_t *v, bool has_all_membe
     f->list.current_at = has_all_members ? v[SELF_CURRENT_AT] : 0;
     f->restart.was_linked = v[SELF_WAS_LINKED] != 0;
     f->restart.stopped_at = v[SELF_SAVED_AT];
+    if (v[SELF_IS_MEMBER] != 0 || c->members.n > 1)
+        fleet_set_standing(c, HS_OWN_MEMBER);
     int64_t absent_at = v[SELF_CURRENT_AT] != 0 ? v[SELF_CURRENT_AT] : v[SELF_SAVED_AT];
 
     fleet_reap_outlasted(c, c->now.mono.ms - absent_at);

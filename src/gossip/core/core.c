@@ -77,6 +77,7 @@ static void load_fleet_member(struct hs_core *c, const struct hs_topo *boot)
     if (cold_of(c, SELF)->config_epoch > c->current_epoch)
         c->current_epoch = cold_of(c, SELF)->config_epoch;
     c->own.life = HS_LIFE_JOINING;
+    c->fleet.standing = HS_OWN_STARTING;
     if (boot->last_stream.incarnation != 0)
         c->own.predecessor =
             boot->last_stream.messages_n == 0 ? HS_PREDECESSOR_INTERRUPTED : HS_PREDECESSOR_STOPPED;

@@ -35,8 +35,6 @@ void core_dial_ended(struct hs_core *c, const struct hs_ev_dial_failed *failure)
 
     if (outcome == HS_DIAL_REJECTED || outcome == HS_DIAL_SELF)
         note_rejection(c, ix);
-    if (outcome == HS_DIAL_REJECTED && is_fleet(c))
-        core_fleet_rejected(c, ix, REJECTION_CERTAIN);
     if (is_join_attempt(c, ix) && outcome == HS_DIAL_SELF) {
         core_fleet_attempt_found_self(c, ix);
     } else if (is_join_attempt(c, ix)) {

@@ -124,8 +124,6 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
 
     if (admission == ADMITTED || m->type > HS_MSG_MEET)
         return admission != ADMITTED;
-    if (link->outbound && admission != REFUSED_QUIETLY && fleet_is_seed_attempt(c, link->node))
-        core_fleet_rejected(c, link->node, REJECTION_CERTAIN);
     if (link->outbound && is_join_attempt(c, link->node))
         core_fleet_attempt_failed(c, link->node, HS_DIAL_REFUSED);
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))

@@ -26,10 +26,12 @@ static void reset(struct hs_core *c, const struct hs_cmd_reset *cmd, uint64_t to
     core_life_event(c, LIFE_RESET);
     c->fleet.is_reset = true;
     c->contacts.n = 0;
-    if (is_fleet(c))
+    if (is_fleet(c)) {
         core_fleet_list_reset(c);
-    else
+        fleet_follow_leave(c);
+    } else {
         core_list_reset(c, false);
+    }
     c->blacklist.n = c->blacklist.ping_ix = 0;
     c->failed_handshakes_n = 0;
     if (cmd->hard) {

@@ -296,8 +296,6 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->is_fleet = is_fleet(c);
     t->life = c->own.life;
     t->tag_layers = c->own.tag_layers;
-    t->exclusion = hs_core_exclusion(c);
-    t->is_cut_off = c->fleet.is_cut_off;
     t->is_rejected = c->fleet.is_rejected;
     t->was_removed = c->fleet.was_removed;
     t->was_admitted = c->fleet.joined_at != 0 && !t->was_removed;

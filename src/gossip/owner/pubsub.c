@@ -5,7 +5,7 @@
  *
  * A PUBLISH blocks its client while half of the chunk pool is in use, a reactor or the delivery log
  * has a backlog, or the core reports that the cluster is behind. This also bounds the delay of
- * control messages in the ring.
+ * control messages in the ring. It also blocks while a fleet member is starting.
  */
 #include "owner_int.h"
 
@@ -69,10 +69,15 @@ static bool reactors_take(const struct hs_owner *o)
     return all && !owner_links_are_behind(o);
 }
 
+static bool is_starting(const struct hs_owner *o)
+{
+    return hs_core_standing(o->core) == HS_OWN_STARTING;
+}
+
 static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *req)
 {
-    return !req->cmd.publish.sharded &&
-           !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish.v));
+    return is_starting(o) || (!req->cmd.publish.sharded &&
+                              !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish.v)));
 }
 
 /* Publishes the request's next batch of messages. Returns false if the batch must wait. */
@@ -118,12 +123,12 @@ static bool refuses_ask(struct hs_owner *o, struct hs_request *req)
 /* Fails the request's remaining messages if they cannot be published. */
 static bool refuses(struct hs_owner *o, struct hs_request *req)
 {
-    enum hs_exclusion exclusion = hs_core_exclusion(o->core);
+    enum hs_own_standing standing = hs_core_standing(o->core);
 
-    if (is_ask(req) || exclusion == HS_INCLUDED)
+    if (is_ask(req) || hs_rights_of(standing).publishes || is_starting(o))
         return refuses_ask(o, req);
     owner_request_refuse(req);
-    req->err = exclusion == HS_EXCLUDED_LEFT ? HS_CMD_ERR_LEFT : HS_CMD_ERR_REJECTED;
+    req->err = standing == HS_OWN_LEFT ? HS_CMD_ERR_LEFT : HS_CMD_ERR_UNJOINED;
     return true;
 }
 
@@ -279,7 +284,7 @@ void owner_pubsub_report(struct hs_owner *o)
         o->has_backlog = has_backlog;
         tell_core(o, &(struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = has_backlog});
     }
-    if (owner_publishes_await_cluster(o) && owner_may_step(o))
+    if (owner_publishes_await_cluster(o) && !is_starting(o) && owner_may_step(o))
         tell_core(o,
                   &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS,
                                    .waiting_bytes = hs_wire_body_len(o->publishes->cmd.publish.v)});

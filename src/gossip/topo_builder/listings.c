@@ -272,9 +272,10 @@ void listings_await_first(struct hs_topo_builder *v, struct hs_topo *t, uint32_t
 {
     struct listings *l = &v->listings;
     uint32_t unlisted_n = 0;
-    if (!t->has_list)
+    bool has_fleets_list = t->has_list && hs_rights_of(t->standing).denies;
+    if (!has_fleets_list)
         l->first_list = FIRST_LIST_MISSING;
-    if (!t->has_list || l->first_list == FIRST_LIST_COMPLETE)
+    if (!has_fleets_list || l->first_list == FIRST_LIST_COMPLETE)
         return;
     for (const struct backlog *b = l->backlogs; b != NULL; b = b->next)
         unlisted_n += !b->is_over && b->is_reachable && (b->listed_hash == 0 || b->is_inherited);

@@ -62,6 +62,7 @@ void fleet_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         s->nodes[i].id = a->note.id;
         fleet_seen(s, i);
     } else if (a->note.what == HS_NOTE_NODE_ADDED) {
+        s->nodes[i].fleet.has_met = true;
         check_return(s, i, &a->note.id);
     } else if (a->note.what == HS_NOTE_FAIL && a->note.other == HS_NIL) {
         const struct node *n = holder_of(s, &a->note.id);

@@ -73,7 +73,7 @@ static bool is_quiet(const struct hs_sim *s, uint32_t i, char *why, size_t n)
 static bool knows_its_reach(struct hs_sim *s, uint32_t i, bool is_cut_off, char *why, size_t n)
 {
     snprintf(why, n, "node %u %s that it is cut off", i, is_cut_off ? "does not know" : "believes");
-    return view_of(s, i)->is_cut_off == is_cut_off;
+    return hs_rights_of(view_of(s, i)->standing).is_apart == is_cut_off;
 }
 
 static bool has_right_closes(const struct hs_sim *s, uint32_t i, bool is_due, char *why, size_t n)

@@ -94,7 +94,7 @@ void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, u
 /* A new process has new subscribers. */
 void pubsub_started(struct hs_sim *s, uint32_t i)
 {
-    s->nodes[i].publisher.waiting_n = 0;
+    s->nodes[i].publisher.waiting_n = s->nodes[i].publisher.early_n = 0;
     s->nodes[i].publisher.held_at = 0;
     s->nodes[i].publisher.stop_at = 0;
     s->nodes[i].publisher.warnings_n = 0;

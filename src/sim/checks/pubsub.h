@@ -28,6 +28,7 @@ struct publisher {
     uint32_t aged, aging; /* the last messages one and two periods ago */
     int64_t aging_at;     /* when the present period began */
     uint32_t waiting_n;   /* messages of a burst that wait for the cluster */
+    uint32_t early_n;     /* small messages that wait for the end of the start */
     int64_t held_at;      /* since when backpressure holds a small message; 0 if it does not */
     int64_t stop_at;      /* when a clean stop gives up its flush; 0 while the node does not stop */
     uint32_t warnings_n;  /* reports of a loss by this node's process, as a receiver */

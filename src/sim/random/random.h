@@ -41,6 +41,7 @@ void random_large_scenario(struct writer *w, uint64_t seed);
 void random_maintenance_scenario(struct writer *w, uint64_t seed);
 void random_operators_scenario(struct writer *w, uint64_t seed);
 void random_broadcast_scenario(struct writer *w, uint64_t seed);
+void random_seeds_scenario(struct writer *w, uint64_t seed);
 void random_shortage_scenario(struct writer *w, uint64_t seed);
 void random_streams_scenario(struct writer *w, uint64_t seed);
 void random_tree_scenario(struct writer *w, uint64_t seed);

@@ -34,6 +34,7 @@ enum {
 static const uint64_t CHURN_FROM = 30000000000000000, ANSWERS_FROM = 35800000000000000;
 static const uint64_t BOOTS_FROM = 35980000000000000, TREE_FROM = 35880000000000000;
 static const uint64_t OPERATORS_FROM = 36000000000000000, MAINTENANCE_FROM = 36020000000000000;
+static const uint64_t SEEDS_FROM = 36010000000000000;
 static const uint64_t UPGRADES_FROM = 35900000000000000, SHORTAGE_FROM = 35950000000000000;
 static const uint64_t GRAY_FROM = 35000000000000000, HOSTS_FROM = 35500000000000000;
 static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
@@ -317,6 +318,7 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
         uint64_t from;
         void (*write)(struct writer *w, uint64_t seed);
     } subjects[] = {{MAINTENANCE_FROM, random_maintenance_scenario},
+                    {SEEDS_FROM, random_seeds_scenario},
                     {OPERATORS_FROM, random_operators_scenario},
                     {BOOTS_FROM, random_boots_scenario},
                     {SHORTAGE_FROM, random_shortage_scenario},

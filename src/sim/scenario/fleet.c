@@ -54,6 +54,7 @@ void fleet_next(struct hs_sim *s)
             continue;
         fleet_seen(s, i);
         gaps_turn(s, i);
+        admission_turn(s, i);
         if (n->fleet.has_left)
             upgrades_exit(s, i);
         else if (!n->fleet.is_configured && s->now > n->paused_until &&

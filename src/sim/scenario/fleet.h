@@ -26,6 +26,7 @@ struct planned_restart {
     struct hs_topo *last_view;
     int64_t ran_since;   /* its start, or the end of its last pause */
     int64_t knows_since; /* as in the old process's struct fleet_host */
+    bool is_admitted;    /* likewise */
 };
 
 /* Everything but the backup and the planned restart ends with the process. */
@@ -35,6 +36,9 @@ struct fleet_host {
     int64_t changed_at;    /* of the process or its address */
     uint32_t remembered_n; /* members that were alive according to nodes.conf */
     bool is_configured, is_leaving, has_left;
+    /* For checks/admission.c: */
+    bool is_admitted, has_met;
+    bool may_found;      /* it is a seed, and remembers no member */
     bool owes_instances; /* they have changed during a pause */
     /* For checks/answers.c: */
     uint64_t checked;       /* a hash of the inputs of the last check */
@@ -54,6 +58,9 @@ struct fleet_id {
     uint32_t last_news; /* an index into spread.news + 1, or 0 */
     uint32_t member;    /* its index in answers.members + 1, or 0 */
 };
+
+/* admission.c. Call in each fleet step of a running node. */
+void admission_turn(struct hs_sim *s, uint32_t i);
 
 /* fleet.c */
 void fleet_next(struct hs_sim *s);

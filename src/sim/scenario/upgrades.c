@@ -50,6 +50,7 @@ static void save_checkpoint(struct hs_sim *s, uint32_t i)
     r->ran_since = hs_max(n->fleet.started_at, n->paused_until);
     r->woke_at = hs_max(r->woke_at, n->paused_until);
     r->knows_since = n->fleet.knows_since;
+    r->is_admitted = n->fleet.is_admitted;
     r->last_view = n->snapshots.seen;
     n->snapshots.seen = NULL;
 }
@@ -76,6 +77,8 @@ static void restore_checkpoint(struct hs_sim *s, uint32_t i)
     hs_core_follow_restart(s->nodes[i].core);
     if (is_restored)
         h->knows_since = r->knows_since;
+    h->is_admitted = is_restored && r->is_admitted;
+    h->has_met = is_restored;
     hs_core_check(s->nodes[i].core);
     snapshots_publish(s, i);
     continuity_started(s, i, is_restored);

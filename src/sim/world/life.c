@@ -12,7 +12,8 @@ static void start_member(struct hs_sim *s, uint32_t i, const struct hs_topo *boo
                                    .started_at = s->now,
                                    .knows_since = s->now,
                                    .waits_since = s->now,
-                                   .due_since = NEVER};
+                                   .due_since = NEVER,
+                                   .may_found = n->addr < FLEET_SEEDS && boot->nodes_n == 1};
     if (n->fleet.restart.started_at == 0)
         n->fleet.restart.started_at = s->now;
     for (uint32_t k = 1; k < boot->nodes_n; k++)

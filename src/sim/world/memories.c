@@ -107,6 +107,7 @@ void memories_resume(struct hs_sim *s, uint32_t i, const struct memory *m)
     copy_core(s, n->mem, (uintptr_t)n->mem, m->words, m->base);
     disk_save_first(s, i);
     resume_connections(s, i, m);
+    n->fleet.has_met = true;                     /* perhaps, before the snapshot */
     n->fleet.is_configured = n->addr == m->addr; /* a clone soon notices its new address */
     world_schedule_tick(s, i);
     checks_sick(s, i, -1);

@@ -355,9 +355,9 @@ static void state(struct hs_events *w, const struct hs_topo *o, const struct hs_
 static void cut_off(struct hs_events *w, const struct hs_topo *o, const struct hs_topo *n)
 {
     struct line l;
-    if (o->is_cut_off == n->is_cut_off)
+    if (hs_rights_of(o->standing).is_apart == hs_rights_of(n->standing).is_apart)
         return;
-    line_begin(&l, n->is_cut_off ? HS_EVENTS_CUT_OFF : HS_EVENTS_CUT_OFF_OVER);
+    line_begin(&l, hs_rights_of(n->standing).is_apart ? HS_EVENTS_CUT_OFF : HS_EVENTS_CUT_OFF_OVER);
     line_id(&l, "node", &n->nodes[0].id);
     events_tell(w, &l);
 }

@@ -188,7 +188,8 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         snprintf(text, n, "%s",
                  a->topo->nodes_n > 0 ? "this node's view is stale; the last known state follows"
                                       : "this node has not found the monitored cluster");
-    else if (r->verdict <= HS_HEALTH_DEGRADED && a->topo->is_fleet && !a->topo->has_list)
+    else if (r->verdict <= HS_HEALTH_DEGRADED && a->topo->is_fleet &&
+             !hs_catalog_can_answer(a->topo, NULL))
         snprintf(text, n, HS_CATALOG_NO_LIST);
     else if (r->verdict <= HS_HEALTH_DEGRADED && a->topo->is_rejoining)
         snprintf(text, n, "this member has not rejoined its fleet since its restart");

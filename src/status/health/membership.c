@@ -23,20 +23,28 @@ static const struct hs_topo_node *find_unlisting_member(const struct hs_topo *t)
     return found;
 }
 
+/* Only the operator knows whether a fleet is out of reach, or gone. */
+static const char *remedy_for_joining(const struct assessment *a, const char *otherwise)
+{
+    if (a->facts->inbound_remedy != NULL)
+        return a->facts->inbound_remedy;
+    if (a->topo->standing != HS_OWN_UNJOINED)
+        return otherwise;
+    return "PUBLISH fails until this node reaches a member: start one, or check 'join', the key "
+           "and "
+           "the network. If this node is the last of its fleet, run CLUSTER RESET here, and "
+           "restart "
+           "it without 'join'";
+}
+
 static void add_join_error(struct assessment *a, const char *error)
 {
-    const char *remedy = a->facts->inbound_remedy != NULL ? a->facts->inbound_remedy : "";
+    const char *remedy = remedy_for_joining(a, "");
     const struct hs_topo_old_peer *old = &a->facts->old_peer;
     if (old->is_refused) /* the join's own error would blame the seed's table or this node's port */
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Upgrade that node to 1.10.0 first",
                          "this node cannot join, and refuses the release at %s, port %u", old->ip,
                          old->port);
-    else if (a->topo->was_admitted && a->topo->exclusion == HS_EXCLUDED_REJECTED)
-        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
-                         "Check 'join', and the seeds' keys and fleet name",
-                         "this member has lost contact with all other members, and fails PUBLISH "
-                         "because its seeds have rejected it: %s",
-                         error);
     else if (a->topo->was_admitted)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
                          "Check the network of this host. The node rejoins by itself",
@@ -176,13 +184,16 @@ void health_judge_membership(struct assessment *a)
         add_join_error(a, error);
     else if (is_alone && t->is_rejected)
         health_add_cause(
-            a, HS_HEALTH_NOT_JOINED, NULL, "The log has the reason",
+            a, HS_HEALTH_NOT_JOINED, NULL, remedy_for_joining(a, "The log has the reason"),
             "this node cannot join: TLS with its former members fails. They may refuse its "
             "key, its certificate or its TLS settings");
     else if (is_alone && t->was_removed)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
                          "The node joins again when any ban has ended",
                          "the fleet has reaped or forgotten this node");
+    else if (t->standing == HS_OWN_UNJOINED)
+        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, remedy_for_joining(a, ""),
+                         "this node has reached no other member of its fleet since its start");
     else if (unlisting != NULL && a->facts->guards == NULL && !t->is_fleet)
         health_add_cause(
             a, HS_HEALTH_NOT_JOINED, NULL,

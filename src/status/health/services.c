@@ -43,7 +43,7 @@ void health_judge_services(struct assessment *a)
                    "this node knows %u nodes and has no room for further members "
                    "(cluster-nodes-max), so it lists no services, and asks fail",
                    t->nodes_n);
-    else if (a->facts->owes_list && !t->has_list)
+    else if (a->facts->owes_list && (!t->has_list || t->standing == HS_OWN_STARTING))
         health_add(a, HS_HEALTH_NO_LIST, NULL,
                    HS_CATALOG_NO_LIST ", so it lists no services, and DNS answers SERVFAIL");
     if (t->has_list && t->outdated_n > 0)

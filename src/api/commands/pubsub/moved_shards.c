@@ -69,7 +69,7 @@ void commands_changed(void *ctx, uint32_t reactor)
         r->slots_seen = view->topo->version;
         mark_moved(r, view->topo);
     }
-    if (view != NULL && view->topo->exclusion == HS_EXCLUDED_LEFT)
+    if (view != NULL && view->topo->standing == HS_OWN_LEFT)
         commands_close_subscribers(r);
     hs_snapshot_end(a->conf.snapshot, reactor);
 }

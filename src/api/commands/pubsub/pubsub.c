@@ -79,7 +79,7 @@ void commands_cmd_subscribe(struct call *c)
         if (!commands_subscribe(c, kind, &c->argv[i]))
             return;
         confirm(c, &c->argv[i]);
-        if (kind == TOPIC_CHANNEL && c->view->topo->is_cut_off)
+        if (kind == TOPIC_CHANNEL && hs_rights_of(c->view->topo->standing).is_apart)
             repeat_cut_off(c, &c->argv[i]);
     }
 }

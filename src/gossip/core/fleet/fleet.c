@@ -198,6 +198,7 @@ void core_fleet_step_end(struct hs_core *c)
     if (c->own.life == HS_LIFE_LEAVING)
         finish_leave(c);
     core_life_event(c, is_linked(c) ? LIFE_LINKED : LIFE_ISOLATED);
+    fleet_follow_leave(c);
 }
 
 /* A member that has left has told all that it will tell. */
@@ -216,6 +217,8 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
 {
     const struct fleet *f = &c->fleet;
 
+    t->standing = f->standing;
+    t->contact_ms = wall_of(c, f->contact_at);
     t->has_list = core_list_is_complete(c);
     show_receipt(c, t);
     t->is_catching_up = f->restart.is_catching_up;

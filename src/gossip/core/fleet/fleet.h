@@ -95,13 +95,6 @@ struct attempt {
     int64_t started_at;
 };
 
-/* What a seed has done instead of admitting this node (exclusion.c). */
-enum rejection {
-    REJECTION_NONE,
-    REJECTION_POSSIBLE, /* it has closed the connection, or has answered and sent no record */
-    REJECTION_CERTAIN,  /* it has other keys, or belongs to another fleet */
-};
-
 struct join {
     struct hs_seed seeds[HS_SEEDS_MAX], referrals[REFERRALS_MAX];
     uint32_t seeds_n, referrals_n;
@@ -109,11 +102,7 @@ struct join {
     struct hs_topo_seeds results;
     bool has_other_seed;         /* the current round has found a seed to wait for */
     bool is_seed;                /* the current round has found this node */
-    enum rejection rejection;    /* the strongest of the current round */
-    uint32_t rejections_n;       /* in the current round */
-    bool was_turned_away;        /* in the previous round */
-    bool is_rejected;            /* see HS_EXCLUDED_REJECTED */
-    int64_t rejected_at;         /* when that was last confirmed */
+    bool has_found_itself;       /* any round has */
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t group_ix, contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
@@ -207,6 +196,8 @@ struct waiting_reset {
 };
 
 struct fleet {
+    enum hs_own_standing standing;
+    int64_t contact_at;  /* see hs_topo.contact_ms */
     bool is_port_tested; /* see hs_core_port_is_tested() */
     struct member *members;
     uint16_t *suspects; /* the suspected members, by ascending past.lost_at */
@@ -238,7 +229,6 @@ struct fleet {
     uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 
     bool is_reset;   /* by CLUSTER RESET, and no leave has followed */
-    bool is_cut_off; /* see hs_topo.is_cut_off */
     bool was_apart;  /* this node has reaped members that probably ran, and none has returned */
     uint32_t rival;  /* the last other process seen using this node's ID */
     bool has_outbid_twice; /* that process */

@@ -48,7 +48,7 @@ static void review(struct hs_core *c)
     fleet_review_change_tree(c);
     fleet_review_search(c);
     fleet_review_list(c);
-    fleet_review_cut_off(c);
+    fleet_review_standing(c);
 }
 
 static int64_t review_at(const struct hs_core *c)

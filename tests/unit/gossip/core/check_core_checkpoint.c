@@ -200,7 +200,7 @@ TEST(without_a_checkpoint_a_leave_waits_for_a_first_member)
     ASSERT_AFTER(2000, script.notes[HS_NOTE_LEFT] == 1);
 }
 
-TEST(a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member)
+TEST(a_restarted_member_keeps_publishing_beside_a_stale_seed)
 {
     enum { SEED = 9 };
     uint32_t failed_n = 0;
@@ -216,10 +216,8 @@ TEST(a_stale_seed_rejects_the_node_only_after_the_wait_for_a_slow_member)
             dial_fails(SEED, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
         }
         run(FLUSH_MS);
-        if (view()->is_catching_up)
-            ck_assert_int_eq(view()->exclusion, HS_INCLUDED);
+        ck_assert(hs_rights_of(view()->standing).publishes);
     }
-    ck_assert_int_eq(view()->exclusion, HS_EXCLUDED_REJECTED);
 }
 
 TEST(a_node_that_drains_before_its_first_link_keeps_its_contacts)

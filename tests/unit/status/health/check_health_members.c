@@ -147,18 +147,17 @@ TEST(a_member_that_was_admitted_has_lost_contact_and_has_not_failed_to_join, .lo
     hs_topo_destroy(t);
 }
 
-TEST(a_rejection_is_named_although_the_last_error_is_another)
+TEST(an_unjoined_member_names_the_remedy_for_the_last_survivor)
 {
     static struct hs_health_report report;
     struct hs_health_node nodes[2];
     struct hs_topo *t = fleet_with((struct losses){.ok_n = 2});
 
     t->life = HS_LIFE_JOINING;
-    t->was_admitted = true;
-    t->exclusion = HS_EXCLUDED_REJECTED;
-    hs_health_assess(&(struct hs_health_facts){.topo = t, .join_error = "refused"}, nodes, &report);
+    t->standing = HS_OWN_UNJOINED;
+    hs_health_assess(&(struct hs_health_facts){.topo = t}, nodes, &report);
     ck_assert_int_eq(report.problems[0].code, HS_HEALTH_NOT_JOINED);
-    ck_assert_ptr_nonnull(strstr(report.problems[0].evidence, "seeds have rejected it"));
+    ck_assert_ptr_nonnull(strstr(report.problems[0].remedy, "CLUSTER RESET"));
     hs_topo_destroy(t);
 }
 

@@ -121,8 +121,6 @@ void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outc
 
     if (outcome == HS_DIAL_REFUSED)
         stop_awaiting(c, a);
-    if (outcome == HS_DIAL_SHED && waited_ms < HS_HANDSHAKE_START_MS / 2) /* not after a queue */
-        core_fleet_rejected(c, ix, REJECTION_POSSIBLE);
     if (outcome == HS_DIAL_SHED && a->kind == TARGET_SEED)
         c->fleet.join.seeds_at =
             c->now.mono.ms + fleet_jitter(c, SHED_PAUSE_FACTOR * waited_ms + 1);
@@ -289,8 +287,6 @@ void fleet_review_attempts(struct hs_core *c)
             c->counters[COUNT_handshake_timeouts] += n->link_state == LINK_UP;
             if (has_answered(a))
                 f->list.peer_until = c->now.mono.ms + RETRY_MS;
-            if (has_answered(a) || n->link_state == LINK_NONE)
-                core_fleet_rejected(c, a->node, REJECTION_POSSIBLE);
             end(c, a, FOUND_NOTHING);
         } else if (has_answered(a)) {
             f->list.peer_until = later(f->list.peer_until, c->now.mono.ms + TICK_MS);

@@ -167,7 +167,7 @@ static void try_seeds(struct hs_core *c)
         j->results.is_only_seed = !j->results.is_only_seed;
         core_changed(c);
     }
-    fleet_judge_round(c);
+    j->has_found_itself |= j->is_seed;
     j->round_pause_ms = sooner(later(2 * j->round_pause_ms, FIRST_PAUSE_MS), ISOLATED_PAUSE_MS_MAX);
     j->round_at =
         c->now.mono.ms + fleet_jitter(c, is_member ? member_pause_ms(c) : j->round_pause_ms);
@@ -225,7 +225,6 @@ void fleet_review_join(struct hs_core *c)
     if (j->round_at != NEVER) /* the fleet may have shrunk */
         j->round_at = sooner(j->round_at, c->now.mono.ms + 2 * member_pause_ms(c));
     try_seeds(c);
-    fleet_review_exclusion(c);
     if (c->contacts.n > 0 && c->now.mono.ms >= j->contacts_at)
         try_contacts(c);
 }

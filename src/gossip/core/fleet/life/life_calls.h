@@ -23,15 +23,6 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
 void fleet_stir_randomness(struct hs_core *c);
 void fleet_renew_process(struct hs_core *c);
 
-/* cut_off.c */
-void fleet_review_cut_off(struct hs_core *c);
-
-/* exclusion.c */
-bool fleet_is_seed_attempt(const struct hs_core *c, uint16_t ix);
-void core_fleet_rejected(struct hs_core *c, uint16_t ix, enum rejection rejection);
-void fleet_judge_round(struct hs_core *c);
-void fleet_review_exclusion(struct hs_core *c);
-
 /* gaps.c */
 void fleet_gaps_state(struct hs_core *c, uint16_t ix, enum member_state old);
 void fleet_gaps_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life);
@@ -48,6 +39,11 @@ void fleet_review_list(struct hs_core *c);
 
 /* own_life.c */
 void core_life_event(struct hs_core *c, enum life_event event);
+
+/* own_standing.c */
+void fleet_set_standing(struct hs_core *c, enum hs_own_standing standing);
+void fleet_follow_leave(struct hs_core *c); /* after own.life may have changed */
+void fleet_review_standing(struct hs_core *c);
 
 /* reaper.c */
 void core_reap(struct hs_core *c);

@@ -5,8 +5,6 @@
  */
 #include "fleet/fleet_calls.h"
 
-#include <hearsay/core_asks.h>
-
 enum {
     FOUNDING_MS = 5000,   /* time for an existing fleet to find seeds that have lost their files */
     GROWTH_MS_MAX = 9000, /* a join burst adds this at most, so a member answers within 15 s */
@@ -37,9 +35,7 @@ static void complete(struct hs_core *c)
 /* Starts the wait: at start-up, and after this node has dropped its members. */
 void core_fleet_list_reset(struct hs_core *c)
 {
-    bool is_founder = !c->conf.has_seeds && c->contacts.n == 0 && !core_is_departing(c);
-
-    c->list = (struct list_trust){.complete_at = is_founder ? c->now.mono.ms : NEVER};
+    c->list = (struct list_trust){.complete_at = NEVER};
     c->fleet.list = (struct list_wait){
         .started_at = c->now.mono.ms, .founds_at = NEVER, .awaited_n = fleet_awaited_n(c)};
     core_changed(c);
@@ -63,6 +59,8 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
     if (has_table && l->table_at == 0) {
         l->table_at = now;
         c->fleet.size_at_beat = c->members.n;
+        if (c->fleet.standing != HS_OWN_MEMBER && core_list_is_complete(c))
+            fleet_review_soon(c); /* the standing has waited for this table */
     }
     if (has_table && (n->flags & HS_MESH_NO_LIST) == 0)
         fleet_end_catching_up(c);
@@ -141,20 +139,4 @@ void fleet_review_list(struct hs_core *c)
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));
     if (fleet_is_due(c, at))
         complete(c);
-}
-
-/* Such a node serves its own instances after service-hold-time, but knows nothing of its fleet. */
-static bool has_never_joined(const struct hs_core *c)
-{
-    return c->fleet.joined_at == 0 && c->members.n == 1 && !has_direct_members(c) &&
-           c->conf.has_seeds && !c->fleet.join.results.is_only_seed;
-}
-
-/* A checkpoint lacks the members that have joined during the downtime. */
-bool hs_core_knows_audience(const struct hs_core *c)
-{
-    if (c->list.cut_until != 0 || c->fleet.join.is_rejected)
-        return false;
-    return !is_fleet(c) ||
-           (core_list_is_complete(c) && !c->fleet.restart.is_catching_up && !has_never_joined(c));
 }

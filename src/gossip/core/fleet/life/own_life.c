@@ -15,7 +15,7 @@ void core_life_event(struct hs_core *c, enum life_event event)
     if (next == HS_LIFE_MEMBER) {
         f->joined_at = c->now.mono.ms;
         c->own.has_joined = true;
-        f->was_removed = f->is_rejected = f->join.is_rejected = false;
+        f->was_removed = f->is_rejected = false;
         f->join.untried_n = 0;
     }
     if (next == HS_LIFE_JOINING)

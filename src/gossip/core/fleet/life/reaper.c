@@ -51,7 +51,7 @@ static void reap(struct hs_core *c, uint16_t ix)
     if (is_fleet(c) && c->fleet.members[ix].state != MEMBER_LEFT)
         core_contact_add(c, ix, core_mesh_is_alive(c, ix));
     if (is_fleet(c) && !past_of(c, ix)->has_left && !c->fleet.members[ix].is_gone)
-        c->fleet.was_apart |= c->fleet.is_cut_off || core_mesh_is_alive(c, ix);
+        c->fleet.was_apart |= c->fleet.standing == HS_OWN_CUT_OFF || core_mesh_is_alive(c, ix);
     COUNT(c, reaped);
     core_note_id(c, HS_NOTE_REAPED, c->hot[ix].id.hex, HS_NIL, 0);
     core_node_remove(c, ix);

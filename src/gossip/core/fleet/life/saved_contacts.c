@@ -3,8 +3,7 @@
  * The linked members come first, because this node is known to reach them.
  *
  * A contact has the flag `fail` unless its member was alive when this node last saw it. The next
- * start tries every contact, but waits only for those without the flag. Only those can reject the
- * node, so a rejected node keeps awaiting them.
+ * start tries every contact, but waits only for those without the flag.
  *
  * A node keeps its 32 newest contacts for 72 hours. It saves 16, at most every 20 s.
  */
@@ -79,7 +78,7 @@ void core_contacts_show(const struct hs_core *c, struct hs_topo *t)
             show_member(c, c->fleet.linked[i], true, t);
     show_members(c, true, t);
     for (uint32_t i = c->contacts.n; i-- > 0;)
-        if (c->contacts.v[i].is_awaited && (!core_list_is_complete(c) || c->fleet.join.is_rejected))
+        if (c->contacts.v[i].is_awaited && !core_list_is_complete(c))
             show(c, c->contacts.v[i], t);
     show_members(c, false, t);
     for (uint32_t i = c->contacts.n; i-- > 0;) {

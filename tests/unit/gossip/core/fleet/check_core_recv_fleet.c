@@ -174,10 +174,12 @@ TEST(a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once)
     start_with(0);
     struct hs_link stranger = connects(2);
     struct hs_topo_node old = view()->nodes[0];
-    uint64_t key = s.core->mesh.entries[SELF].key, syncs_n = COUNTER(saves_sync);
+    uint64_t key = s.core->mesh.entries[SELF].key;
 
     joins(1);
     run(FLUSH_MS);
+    uint64_t syncs_n = COUNTER(saves_sync);
+
     write_rival_record();
     record_arrives(SELF);
     ck_assert(!is_up(stranger));
