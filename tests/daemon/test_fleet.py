@@ -10,7 +10,7 @@ import time
 
 import lib
 from lib.daemon import HEARSAYD, free_port, run
-from lib.fleet_case import FleetCase, ctl, events, join, members, my_id, states
+from lib.fleet_case import FleetCase, counter, ctl, events, join, members, my_id, states
 from lib.interop import bus
 
 FLEET = ("--fleet", "prod")
@@ -106,27 +106,28 @@ class Fleet(FleetCase):
             self.assertEqual(link.recv(4), b"RCmb")
             self.wait(lambda: "1.10.0" not in ctl(node, "status").stdout)
 
-    def test_an_unnamed_member_does_not_connect_two_fleets(self):
-        bridge = self.node().start()
-        a, b = (self.node("--fleet", name, "--cluster-admit-unnamed", "yes", *join(bridge))
-                for name in "ab")
-        self.settle([bridge, a.start()])
-        b.start()
-        for node, other in (a, b), (b, a):
-            self.wait(lambda n=node: "other_cluster:0" not in n.call("INFO", "hearsay"))
-            self.assertIn(my_id(bridge), states(node))
-            self.assertNotIn(my_id(other), states(node))
+    def test_only_fleet_members_are_admitted(self):
+        member = self.node(*FLEET, "--cluster-admit-unnamed", "yes").start()
+        for args in (), ("--cluster-name", "prod"):
+            other = self.node(*args, *join(member)).start()
+            other.call("CLUSTER", "ADDSLOTS", 1)
+            for node, peer in (other, member), (member, other):
+                before = counter(member, "core_other_cluster")
+                node.call("CLUSTER", "MEET", "127.0.0.1", peer.port)
+                self.wait(lambda n=before: counter(member, "core_other_cluster") > n)
+            self.assertEqual([len(states(member)), len(states(other))], [1, 1])
+            other.stop()
+        self.assertEqual(ctl(member, "status").returncode, 0)
 
-    def test_only_fleet_members_are_reaped(self):
-        seed, member = self.cluster(2, *FLEET, "--fleet-reap-after", "1s")
-        named = self.node("--cluster-name", "prod", *join(seed)).start()
-        self.settle([seed, member, named])
-        kept, reaped = my_id(named), my_id(member)
-        named.stop(signal.SIGKILL)
-        self.wait(lambda: states(seed)[kept] != "ok")
-        member.stop(signal.SIGKILL)
-        self.wait(lambda: reaped not in states(seed))
-        self.assertIn(kept, states(seed))
+    def test_the_slots_of_a_stored_file_are_ignored(self):
+        node = self.node().start()
+        node.call("CLUSTER", "ADDSLOTSRANGE", 0, 100)
+        old_id = my_id(node)
+        node.stop()
+        node.start(*FLEET)
+        self.assertIn("A fleet member ignores them", node.read_log())
+        self.assertIn("cluster_slots_assigned:0", node.call("CLUSTER", "INFO"))
+        self.assertEqual((my_id(node), ctl(node, "status").returncode), (old_id, 0))
 
     def test_a_stall_that_outlasts_the_reap_time_ends_the_list(self):
         nodes = node, other = self.cluster(2, *FLEET, "--fleet-reap-after", "1s")
@@ -167,32 +168,20 @@ class Fleet(FleetCase):
         self.expect_problem(nodes[2], "this node")
         self.settle(nodes)
 
-    def test_a_membership_cluster_becomes_a_fleet_one_node_at_a_time(self):
+    def test_a_membership_cluster_becomes_a_fleet_and_keeps_its_ids(self):
         """HS_OTHER_HEARSAYD may name an earlier release to start from."""
         nodes = self.cluster(4, program=(os.environ.get("HS_OTHER_HEARSAYD", HEARSAYD),))
         nodes[1].call("HEARSAY", "TAG", "SET", "kept", "yes")
         ids = set(map(my_id, nodes))
-        for node in nodes:
+        for i, node in enumerate(nodes):
             node.stop()
             node.program = (HEARSAYD,)
-            node.start(*FLEET, "--cluster-admit-unnamed", "yes")
-            self.settle(nodes)
-        for node in nodes:
-            self.assertEqual(node.call("CONFIG", "SET", "cluster-admit-unnamed", "no"), "OK")
+            node.start(*FLEET)
+            self.settle(nodes[:i + 1])
         self.assertEqual(set(states(nodes[0])), ids)
         self.assertIn(["kept", "yes"], [m["tags"] for m in members(nodes[0])])
         nodes[3].stop()
         self.wait(lambda: "left" in states(nodes[0]).values())
-
-    def test_a_converted_node_gets_the_list_although_a_member_has_failed(self):
-        *nodes, crashed = self.cluster(4)
-        failed = my_id(crashed)
-        crashed.stop(signal.SIGKILL)
-        self.wait(lambda: all(states(node)[failed] == "fail" for node in nodes))
-        nodes[1].stop()
-        nodes[1].start(*FLEET, "--cluster-admit-unnamed", "yes")
-        self.wait(lambda: ctl(nodes[1], "services").returncode == 0, 30)
-        self.assertLessEqual(set(map(my_id, nodes)), set(states(nodes[1])))
 
     def test_contradictory_settings_are_refused(self):
         for words in (("--guard", "yes"), ("--cluster-mesh", "full"), ("--cluster-name", "")):

@@ -13,10 +13,10 @@ int daemon_join_check(const struct daemon *d)
     for (uint32_t i = 0; i < t->nodes_n; i++)
         is_member = is_member || (t->nodes[i].flags & HS_NODE_SLAVE) != 0;
     if (hs_conf_is_fleet(&d->conf) && is_member)
-        return daemon_fail(d, DAEMON_REFUSED,
-                           "%s/%s describes a cluster with slots or replicas, which a fleet would "
-                           "discard. Use 'cluster-name' instead of 'fleet', or another 'dir'.",
-                           d->conf.dir, d->conf.cluster_config_file);
+        hs_log(HS_LOG_WARNING,
+               "%s/%s has slots or replicas. A fleet member ignores them, and saves the file "
+               "without them. A cluster with slots needs 'cluster-name' instead of 'fleet'.",
+               d->conf.dir, d->conf.cluster_config_file);
     if (!hs_conf_is_outside(&d->conf) || !is_member)
         return DAEMON_OK;
     const char *file = d->conf.cluster_config_file;

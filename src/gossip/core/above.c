@@ -62,7 +62,7 @@ static void mark_header(const struct hs_core *c, uint8_t *header)
 static uint32_t put_tally(struct hs_core *c, uint16_t ix, enum tally_kind kind, bool lists_ids,
                           uint8_t *dst)
 {
-    if (kind == TALLY_REPORTS && core_fleet_judges(c, ix))
+    if (kind == TALLY_REPORTS && core_fleet_covers(c, ix))
         return core_fleet_put_reports(c, ix, dst);
     return core_tally_put(c, core_tally_of(c, ix, kind), lists_ids, dst);
 }
@@ -146,6 +146,12 @@ static int64_t fleet_routine_max_ms(const struct hs_core *c, int64_t usual_ms)
     return later(core_fleet_has_join_burst(c) ? usual_ms : 0, core_fleet_contended_pause_ms(c));
 }
 
+static bool fleet_batches_news(const struct hs_core *c)
+{
+    (void)c;
+    return true;
+}
+
 /* A fleet needs no tombstones, because every member reaps by itself. */
 static uint32_t fleet_put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
 {
@@ -163,7 +169,7 @@ static const struct above fleet = {
     .margin_ms = core_fleet_margin_ms,
     .batch_delay_ms = fleet_batch_delay_ms,
     .routine_max_ms = fleet_routine_max_ms,
-    .batches_news = is_slotless,
+    .batches_news = fleet_batches_news,
     .mark_header = mark_header,
     .put_tally = put_tally,
     .put_tombstone = fleet_put_tombstone,

@@ -134,7 +134,7 @@ bool hs_core_checkpoint(const struct hs_core *c, struct hs_checkpoint_writer *w)
 {
     const struct fleet *f = &c->fleet;
 
-    if (c->own.grace_ms == 0 || !is_slotless(c) || has_direct_members(c))
+    if (c->own.grace_ms == 0 || has_direct_members(c))
         return false;
     put_self(c, w);
     for (uint32_t i = 0; i < c->members.n; i++) {

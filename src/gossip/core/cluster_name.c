@@ -1,4 +1,4 @@
-/* cluster_name.c - admits or refuses a peer by its cluster name and its release.
+/* cluster_name.c - admits or refuses a peer by its cluster name, its kind and its release.
  *
  * Every connection starts with a PING or a MEET, and each such header carries the cluster's name.
  * A named node reads nothing else on a link, and sends no gossip, until a header has passed.
@@ -29,7 +29,17 @@ static bool is_of_our_cluster(const struct hs_core *c, const struct message *m)
 
     if (ours == 0)
         return theirs == 0 || has_bit(m, HS_NAMED_ADMITS);
-    return theirs == ours || (theirs == 0 && c->conf.admits_unnamed);
+    return theirs == ours || (theirs == 0 && c->conf.admits_unnamed && !is_fleet(c));
+}
+
+/* A member answers a stranger with the fleet's mark. CLUSTER MEET and the test of a half-open link
+ * lack that mark, so the peer's record has the last word (core_fleet_is_foreign()). */
+static bool may_be_fleet_member(const struct hs_core *c, const struct link *link,
+                                const struct message *m)
+{
+    if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
+        return (m->view->frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
+    return hs_wire_marks(m->view->frame).mesh == HS_MESH_SPARSE;
 }
 
 static enum admission judge_header(struct hs_core *c, const struct link *link,
@@ -45,6 +55,8 @@ static enum admission judge_header(struct hs_core *c, const struct link *link,
     }
     if (c->conf.cluster_name == 0 || hs_wire_id_is_anonymous(m->sender))
         return ADMITTED;
+    if (is_fleet(c) && !may_be_fleet_member(c, link, m))
+        return REFUSED_KIND;
     if (m->type == HS_MSG_MEET && !has_bit(m, HS_NAMED_AUTOMATIC) && !c->fleet.is_stopping)
         core_life_event(c, LIFE_MEET);
     /* A banned node's PING is answered, so that the node learns of its removal. */
@@ -52,7 +64,7 @@ static enum admission judge_header(struct hs_core *c, const struct link *link,
                      !core_blacklist_is_lifted(c, m->sender, 0);
 
     if ((c->own.life == HS_LIFE_LEFT && !c->fleet.is_stopping) || is_banned ||
-        (has_bit(m, HS_NAMED_AUTOMATIC) && !core_invitation_accept(c, m)))
+        (has_bit(m, HS_NAMED_AUTOMATIC) && !is_fleet(c) && !core_invitation_accept(c, m)))
         return REFUSED_QUIETLY;
     return ADMITTED;
 }
@@ -65,7 +77,7 @@ enum admission core_name_admits(struct hs_core *c, struct link *link, const stru
 
     link->process = hs_get32(m->view->frame + HS_OFF_PROCESS);
     link->is_admitted = admission == ADMITTED;
-    c->counters[COUNT_other_cluster] += admission == REFUSED_NAME;
+    c->counters[COUNT_other_cluster] += admission == REFUSED_NAME || admission == REFUSED_KIND;
     c->counters[COUNT_too_old] += admission == REFUSED_RELEASE;
     core_old_peer_note(c, link, m, admission == REFUSED_RELEASE);
     return admission;

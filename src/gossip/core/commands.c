@@ -318,8 +318,19 @@ static bool is_about_slots(enum hs_cmd_type type)
            type == HS_CMD_SETSLOT_NODE || type == HS_CMD_BUMPEPOCH;
 }
 
+static bool is_for_cluster(enum hs_cmd_type type)
+{
+    return is_about_slots(type) || type == HS_CMD_SETSLOT_MIGRATING ||
+           type == HS_CMD_SETSLOT_IMPORTING || type == HS_CMD_SETSLOT_STABLE ||
+           type == HS_CMD_REPLICATE || type == HS_CMD_FAILOVER || type == HS_CMD_SET_CONFIG_EPOCH;
+}
+
 void core_command(struct hs_core *c, const struct hs_cmd *cmd)
 {
+    if (is_fleet(c) && is_for_cluster(cmd->type)) {
+        core_reply(c, cmd->token, HS_CMD_ERR_WATCH_ONLY, 0);
+        return;
+    }
     run(c, cmd);
     if (is_about_slots(cmd->type) && c->hdr_due && c->nodes_n > 1)
         core_announce(c, false);

@@ -9,7 +9,7 @@
 #include "cluster/calls.h"
 #include "fleet/fleet_calls.h"
 
-enum admission { ADMITTED, REFUSED_NAME, REFUSED_RELEASE, REFUSED_QUIETLY };
+enum admission { ADMITTED, REFUSED_NAME, REFUSED_KIND, REFUSED_RELEASE, REFUSED_QUIETLY };
 
 /* above.c */
 const struct above *core_above(enum core_mode mode);

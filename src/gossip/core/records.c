@@ -135,18 +135,15 @@ static void take_cluster_record(struct hs_core *c, struct source from, uint16_t 
 static void take_fleet_record(struct hs_core *c, struct source from, uint16_t ix,
                               struct hs_item *item, const struct hs_record_fields *fields)
 {
-    bool is_stale = has_stale_verdict(c, ix);
-
     c->mesh.entries[ix].has_texts = true;
     note_fleet_record(c, ix, item->number, fields);
     mark_alive(c, from, ix, item);
     core_set_standing(c, ix, STANDING_HEARD);
-    core_record_apply(c, ix, is_stale);
+    edit_cold(c, ix)->ext_level = EXT_FULL; /* as in the shared details */
     struct hs_life_ext life = take_life(c, ix, fields->life);
 
     core_fleet_record(c, ix, &life, from.status);
-    if (c->conf.cluster_name != 0)
-        store_life(c, ix, &life);
+    store_life(c, ix, &life);
     if (c->fleet.members[ix].watch == 0)
         core_details_share(c, ix);
 }

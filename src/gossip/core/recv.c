@@ -46,6 +46,10 @@ static void dispatch(struct hs_core *c, struct hs_link l, uint16_t ix, const str
         core_note(c, HS_NOTE_BAD_SENDER, HS_NIL, HS_NIL, m->type);
         return;
     }
+    if (is_fleet(c) && m->type != HS_MSG_PUBLISH) {
+        COUNT(c, unknown_type);
+        return;
+    }
     switch (m->type) {
     case HS_MSG_FAIL:
         core_recv_fail(c, ix, m);
@@ -100,19 +104,16 @@ static void wrong_id(struct hs_core *c, uint16_t ix, const struct message *m)
         core_wrong_id(c, ix);
 }
 
-/* The fleet part opens the links of overlay members. A full mesh needs the cluster's heartbeats,
- * and so does a member that has been reset or replaced by a server. */
+/* The cluster's heartbeats serve a fleet only from CLUSTER MEET to the peer's first record. */
 static bool is_fleet_hello(struct hs_core *c, const struct link *link, uint16_t sender,
                            const struct message *m)
 {
-    uint8_t mark = hs_wire_marks(m->view->frame).mesh;
-
     if (!is_fleet(c) || m->type > HS_MSG_MEET)
         return false;
     if (link->outbound)
-        return is_join_attempt(c, link->node) ||
-               (core_fleet_covers(c, link->node) && mark == HS_MESH_SPARSE);
-    return mark != HS_MESH_NONE && (sender == NIL16 || core_fleet_covers(c, sender));
+        return is_join_attempt(c, link->node) || core_fleet_covers(c, link->node);
+    return hs_wire_marks(m->view->frame).mesh != HS_MESH_NONE &&
+           (sender == NIL16 || core_fleet_covers(c, sender));
 }
 
 /* Refuses frames from another cluster. Peers with a cluster name, and `join`, get a bare PONG that
@@ -206,6 +207,15 @@ static void recv_full(struct hs_core *c, struct hs_link l, uint16_t ix, const st
         dispatch(c, l, ix, m);
 }
 
+/* Whatever a header says, its sender is a master without slots to a fleet member. */
+static void drop_role(struct message *m)
+{
+    static const uint8_t none[HS_SLOTS_BYTES];
+
+    m->slots = m->slaveof = none;
+    m->flags = (uint16_t)((m->flags & ~HS_NODE_SLAVE) | HS_NODE_MASTER);
+}
+
 void core_recv(struct hs_core *c, const struct hs_event *ev)
 {
     const struct hs_view *v = ev->recv.msg;
@@ -229,6 +239,8 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
         core_marks_heard(c, core_link(c, l), v->frame, core_tags_stamp(c, SELF) != 0);
     struct message m = core_read_header(v);
     m.parsed = ev->recv.parsed;
+    if (is_fleet(c))
+        drop_role(&m);
     if (has_wrong_id(c, core_link(c, l), &m)) {
         wrong_id(c, core_link(c, l)->node, &m);
         return;

@@ -33,8 +33,11 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
     }
     if (core_fleet_is_foreign(c, item)) {
         COUNT(c, other_cluster);
-        if (ix != NIL16 && ix != from.ix && is_slotless(c) && ix != cold_of(c, SELF)->master &&
-            item->number > c->mesh.entries[ix].version)
+        if (ix == NIL16 || item->number <= c->mesh.entries[ix].version)
+            return;
+        if (core_fleet_covers(c, ix)) /* the member has become a node of another kind */
+            core_mesh_raise(c, ix, HS_MESH_FAIL);
+        else if (ix != from.ix && is_slotless(c) && ix != cold_of(c, SELF)->master)
             core_node_remove(c, ix);
         return;
     }
@@ -115,9 +118,9 @@ static void read_reports(struct hs_core *c, struct source from, const struct hs_
 {
     uint16_t ix = is_fleet(c) ? core_index_find(c, item->id) : NIL16;
 
-    if (ix != NIL16 && core_fleet_judges(c, ix))
+    if (ix != NIL16 && core_fleet_covers(c, ix))
         core_fleet_read_reports(c, ix, from.neighbour, item, from.members);
-    else
+    else if (!is_fleet(c))
         core_mesh_read_reports(c, from.neighbour, item, from.members);
 }
 
@@ -151,7 +154,7 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
         core_mesh_read_tombstone(c, from.ix, item);
     else if (item->type == HS_ITEM_TALLY && item->number < VERSION_MAX)
         read_reports(c, from, item);
-    else if (item->type == HS_ITEM_VOTES)
+    else if (item->type == HS_ITEM_VOTES && !is_fleet(c))
         core_mesh_read_votes(c, from.neighbour, item, from.members);
     else if (item->type == HS_ITEM_SUMMARY)
         read_summary(c, from, item->data);

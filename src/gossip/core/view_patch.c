@@ -12,8 +12,7 @@ enum { MARK_LISTED = 1, MARK_ACCUSER = 2 }; /* in the topology's `changed`; name
 
 bool hs_core_has_places(const struct hs_core *c)
 {
-    return is_fleet(c) && is_slotless(c) && c->slots.assigned_n == 0 && c->slots.migrating_n == 0 &&
-           c->slots.importing_n == 0;
+    return is_fleet(c);
 }
 
 /* Returns the place whose node has changed. After a removal, the place v->n is vacant too. */
@@ -98,7 +97,7 @@ static void refresh(const struct hs_core *c, struct hs_core_places *v, uint32_t 
 }
 
 /* Shows the listed places again, and sets *refresh_n to all nodes if an accuser has lost its place.
- * False if a text does not fit, or if a master has lost the place that its replicas refer to. */
+ * False if a text does not fit. */
 static bool show_listed(const struct hs_core *c, struct hs_core_places *v, struct hs_topo *t,
                         uint32_t *refresh_n)
 {
@@ -110,8 +109,7 @@ static bool show_listed(const struct hs_core *c, struct hs_core_places *v, struc
             *refresh_n = v->n;
         if (place >= v->n)
             continue;
-        if (t->strings_max - strings_n < HS_TOPO_NODE_TEXTS_MAX ||
-            (!stays && cold_of(c, v->node[place])->replicas_n > 0))
+        if (t->strings_max - strings_n < HS_TOPO_NODE_TEXTS_MAX)
             return false;
         show_place(c, v, place, t);
         hs_topo_reuse_texts(t, &t->nodes[place], old, strings_n);

@@ -5,7 +5,7 @@ void core_show_reports(const struct hs_core *c, uint16_t ix, const uint16_t *pla
                        struct hs_topo_node *n, uint32_t *looks)
 {
     n->accusers_n = 0;
-    if (core_fleet_judges(c, ix)) {
+    if (core_fleet_covers(c, ix)) {
         core_fleet_show_reports(c, ix, n);
     } else {
         n->reports_n = core_report_peek(c, ix) + core_tally_peek(c, ix);
@@ -23,7 +23,7 @@ uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *susp
 
     if (ix == NIL16)
         return 0;
-    if (!core_fleet_judges(c, ix))
+    if (!core_fleet_covers(c, ix))
         return core_accusers(c, ix, now, out, max);
     core_fleet_show_reports(c, ix, &n);
     /* A report has no time of its own. A verdict ends the suspicion, and follows its reports. */

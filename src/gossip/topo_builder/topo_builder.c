@@ -4,8 +4,8 @@
  * current topology has, and then takes the new changes. Each topology has its own catalog, which is
  * updated likewise.
  *
- * Such patches need a fleet without slots. All nodes are copied again after 8,192 changes between
- * two topologies, or when the texts have grown by a quarter.
+ * All nodes are copied again after 8,192 changes between two topologies, or when the texts have
+ * grown by a quarter.
  */
 #include "topo_builder_int.h"
 

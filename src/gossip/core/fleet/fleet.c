@@ -224,7 +224,7 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
     t->is_catching_up = f->restart.is_catching_up;
     t->is_rejoining = fleet_is_rejoining(c);
     t->kept_n = f->counts[MEMBER_KEPT];
-    t->confirmations = is_slotless(c) ? fleet_quorum(c, SELF) : 0;
+    t->confirmations = fleet_quorum(c, SELF);
     t->seeds = f->join.results;
     t->is_unhealthy = f->health.is_unhealthy;
     t->troubles_since_ms = wall_of(c, f->health.troubles_at[HS_TOPO_TROUBLES - 1]);

@@ -106,8 +106,7 @@ struct join {
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t group_ix, contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
-    int64_t seeds_at;     /* no seed is tried before this time */
-    int64_t slots_met_at; /* when a stranger that knows slots was last met, or 0 */
+    int64_t seeds_at; /* no seed is tried before this time */
     struct attempt attempts[ATTEMPTS_MAX];
 };
 
@@ -228,9 +227,9 @@ struct fleet {
     struct waiting_reset waiting_reset;
     uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 
-    bool is_reset;   /* by CLUSTER RESET, and no leave has followed */
-    bool was_apart;  /* this node has reaped members that probably ran, and none has returned */
-    uint32_t rival;  /* the last other process seen using this node's ID */
+    bool is_reset;  /* by CLUSTER RESET, and no leave has followed */
+    bool was_apart; /* this node has reaped members that probably ran, and none has returned */
+    uint32_t rival; /* the last other process seen using this node's ID */
     bool has_outbid_twice; /* that process */
     uint32_t clones_n;
     bool was_removed;            /* the fleet removed this node, which has not rejoined yet */

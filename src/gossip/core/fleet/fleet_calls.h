@@ -25,12 +25,6 @@ static inline bool core_fleet_covers(const struct hs_core *c, uint32_t ix)
     return is_fleet(c) && c->fleet.members[ix].state != MEMBER_UNKNOWN;
 }
 
-/* Whether the fleet's observers decide about the member. With slots, the voters do. */
-static inline bool core_fleet_judges(const struct hs_core *c, uint32_t ix)
-{
-    return core_fleet_covers(c, ix) && is_slotless(c);
-}
-
 /* Such a member's down time is never backdated, because other nodes take its grace from that time.
  */
 static inline bool core_fleet_awaits_restart(const struct hs_core *c, uint32_t ix)

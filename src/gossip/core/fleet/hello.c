@@ -1,4 +1,4 @@
-/* hello.c - the PING, PONG and MEET with which a fleet member opens a link.
+/* hello.c - the PING and PONG with which a fleet member opens a link.
  *
  * These frames check the name and the ID of the peer. A later PING may request an address test.
  */
@@ -23,12 +23,12 @@ static uint16_t put_referrals(struct hs_core *c, uint8_t *dst)
 }
 
 /* Returns the frame, with room for the gossip entries of a referral or of an address test. */
-static uint8_t *begin(struct hs_core *c, uint16_t type, uint8_t marks)
+static uint8_t *begin(struct hs_core *c, uint8_t marks)
 {
     _Static_assert(ADDRESS_TESTS_MAX <= REFERRALS_MAX, "both fit the frame");
     uint8_t *p = core_msg_begin(c, HS_HDR_LEN + REFERRALS_MAX * HS_GOSSIP_LEN, HS_MFLAG_EXT_DATA);
 
-    core_name_put(c, p, type == HS_MSG_MEET);
+    core_name_put(c, p, false);
     p[HS_OFF_FLEET] = HS_FLEET_MEMBER | marks;
     return p;
 }
@@ -46,7 +46,7 @@ static void finish(struct hs_core *c, struct hs_link l, uint8_t *p, uint16_t typ
 void fleet_send_hello(struct hs_core *c, struct hs_link l, uint16_t type, uint8_t marks,
                       uint8_t abilities)
 {
-    uint8_t *p = begin(c, type, marks);
+    uint8_t *p = begin(c, marks);
     bool refers = type == HS_MSG_PONG && (marks & HS_FLEET_REFERRAL) != 0;
     uint16_t referrals_n = refers ? put_referrals(c, p + HS_HDR_LEN) : 0;
 
@@ -59,7 +59,7 @@ void fleet_send_hello(struct hs_core *c, struct hs_link l, uint16_t type, uint8_
 void fleet_request_tests(struct hs_core *c, struct hs_link l,
                          const char *const ips[ADDRESS_TESTS_MAX])
 {
-    uint8_t *p = begin(c, HS_MSG_PING, HS_FLEET_TEST);
+    uint8_t *p = begin(c, HS_FLEET_TEST);
     uint16_t n = 0;
 
     for (uint32_t i = 0; i < ADDRESS_TESTS_MAX; i++)

@@ -68,8 +68,7 @@ static void read_addresses(struct hs_core *c, const struct link *link, uint16_t 
         fleet_prove_address(c, link, announced);
 }
 
-/* Handles a PING, PONG or MEET that has passed the name check. `sender` may be NIL16. A peer
- * without the fleet's marks needs MEET if it may have removed this node. */
+/* Handles a PING, PONG or MEET that has passed the name check. `sender` may be NIL16. */
 void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                            const struct message *m)
 {
@@ -78,7 +77,7 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
 
     core_tree_read_header(c, link, frame);
     link->has_header = true;
-    link->reads_mesh = hs_wire_marks(frame).mesh != HS_MESH_NONE;
+    link->reads_mesh = true;
     /* The PING with which a member probes a half-open link lacks the mark. */
     link->is_fleet_link |= (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
     read_addresses(c, link, sender, frame);
@@ -96,12 +95,8 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
         return;
     }
     core_fleet_answered(c, sender);
-    if (link->was_greeted)
-        return;
-    if (!link->is_fleet_link &&
-        (!fleet_is_trusted(c, sender) || (hs_wire_marks(frame).abilities & HS_NAMED_UNLISTED) != 0))
-        fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
-    fleet_greet(c, sender);
+    if (!link->was_greeted)
+        fleet_greet(c, sender);
 }
 
 /* A record that a member wrote during a partition overtakes the verdict, so the member would never
@@ -169,13 +164,16 @@ struct hs_life_ext fleet_life_of(const struct hs_item *item)
     return fields.life;
 }
 
-/* Whether the item is of another cluster. A member with no cluster name may relay one. */
+/* Whether the item is of another cluster, which a member with no cluster name may relay. To a fleet
+ * member, so is every node whose record has no reap time. */
 bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item)
 {
-    uint32_t name =
-        c->conf.cluster_name != 0 && c->conf.admits_unnamed ? fleet_life_of(item).cluster_name : 0;
+    if (!is_fleet(c) && (c->conf.cluster_name == 0 || !c->conf.admits_unnamed))
+        return false;
+    struct hs_life_ext life = fleet_life_of(item);
 
-    return name != 0 && name != c->conf.cluster_name;
+    return (life.cluster_name != 0 && life.cluster_name != c->conf.cluster_name) ||
+           (is_fleet(c) && item->number != 0 && life.reap_after_ms == 0);
 }
 
 /* Whether a relayed item may add an unknown member. */

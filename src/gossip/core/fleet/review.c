@@ -36,9 +36,9 @@ static void review(struct hs_core *c)
     fleet_review_restart(c);
     fleet_review_join(c);
     fleet_take_census(c);
-    if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
-        fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */
-    if (!f->restart.is_catching_up) {  /* or a member may have met its deadline unseen */
+    if (f->suspects_n > 0 && !f->health.is_unhealthy)
+        fleet_observe_predecessors(c);
+    if (!f->restart.is_catching_up) { /* or a member may have met its deadline unseen */
         fleet_review_suspects(c);
         fleet_review_graces(c);
     }

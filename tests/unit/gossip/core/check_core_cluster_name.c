@@ -143,11 +143,13 @@ TEST(an_empty_seed_accepts_only_the_first_cluster_with_slots_that_invites_it)
 
 TEST(a_relayed_record_of_another_cluster_adds_no_member)
 {
+    prepare_cluster(NAME, HS_MESH_SPARSE);
     s.conf.admits_unnamed = true;
     peers[2].life.cluster_name = OTHER_NAME;
     peers[3].life.cluster_name = 0;
     peers[4].version++; /* a stub has no name */
-    start_with(1);
+    start_from(nodes_conf(1));
+    joins(1);
     for (uint32_t i = 2; i <= 4; i++)
         record_arrives(i);
     ck_assert(!is_listed(2));
@@ -171,9 +173,12 @@ TEST(a_newer_record_with_another_name_removes_the_member, .loops = ROWS(moves))
 {
     uint32_t i = moves[_i].member;
 
+    prepare_cluster(NAME, HS_MESH_SPARSE);
     s.conf.admits_unnamed = true;
     peers[1].has_slot = moves[_i].has_slots;
-    start_with(2);
+    start_from(nodes_conf(2));
+    joins(1);
+    joins(2);
     peers[i].life.cluster_name = OTHER_NAME;
     peers[i].version += moves[_i].newer_by;
     record_arrives(i);

@@ -78,13 +78,14 @@ TEST(a_monitor_gets_a_reply_only_to_an_anonymous_ping, .loops = 2)
     ck_assert_uint_eq(peers[STRANGER].got[HS_MSG_PONG], is_anonymous);
 }
 
-TEST(a_node_without_the_mesh_joins_by_a_handshake)
+TEST(a_node_that_is_no_fleet_member_gets_no_reply_to_its_meet)
 {
     start_with(1);
-    make_cluster_node(PEER, NAME, HS_MESH_NONE);
+    make_cluster_node(PEER, NAME, HS_MESH_CAPABLE);
     hello(connects(PEER), HS_MSG_MEET);
     run(BEAT_MS);
-    ck_assert_int_eq(shown(PEER)->mesh, HS_TOPO_FULL_MESH);
+    ck_assert(!is_listed(PEER));
+    ck_assert_uint_eq(peers[PEER].got[HS_MSG_PONG], 0);
 }
 
 TEST(the_mesh_type_with_a_full_header_is_an_unknown_type)
@@ -118,7 +119,7 @@ TEST(a_member_that_is_no_neighbour_gets_neither_the_table_nor_the_bans)
 }
 
 /* A stub's version is not the member's own, so it cannot show that the member is the same. */
-TEST(after_a_ban_a_stub_returns_but_the_forgotten_record_does_not)
+TEST(after_a_ban_a_newer_record_returns_but_the_forgotten_record_does_not)
 {
     s.conf.blacklist_ttl_s = 1;
     start_with(PEER);
@@ -126,7 +127,7 @@ TEST(after_a_ban_a_stub_returns_but_the_forgotten_record_does_not)
     run(2000);
     record_arrives(PEER);
     ck_assert(!is_listed(PEER));
-    peers[PEER].version--;
+    peers[PEER].version += 2;
     record_arrives(PEER);
     ck_assert(is_listed(PEER));
 }

@@ -27,13 +27,16 @@ static void tear_down(void)
     stop();
 }
 
-TEST(a_fleet_has_no_patches_once_it_knows_slots)
+TEST(a_fleet_takes_no_slot_from_a_peer_or_a_command)
 {
-    peers[2].has_slot = true;
+    peers[1].has_slot = peers[2].has_slot = true;
     start_with(1);
-    ck_assert(hs_core_has_places(s.core));
     record_arrives(2);
-    ck_assert(!hs_core_has_places(s.core));
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_SETSLOT_NODE,
+                                                      .setslot = {.slot = 1, .id = peers[1].id}}),
+                     HS_CMD_ERR_WATCH_ONLY);
+    ck_assert_uint_eq(view()->slots_assigned, 0);
+    ck_assert(hs_core_has_places(s.core));
 }
 
 TEST(a_cluster_has_no_patches)
@@ -80,22 +83,6 @@ TEST(a_patch_fails_after_every_member_was_marked_as_changed)
                             .definitions.is_for_all = true,
                             .definitions.message = &(struct hs_definitions_message){0}});
     ck_assert(!patch());
-}
-
-TEST(a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to)
-{
-    enum { REPLICA = 2, REMOVED, MASTER };
-
-    start_with(MASTER);
-    peers[REPLICA].master = MASTER;
-    peers[REPLICA].version += 2;
-    record_arrives(REPLICA);
-    take_snapshot(MASTER + 1, ROOMY);
-    forget(REMOVED);
-    ck_assert(!patch());
-    hs_core_topology_placed(s.core, s.now, &places, placed);
-    ck_assert_uint_eq(placed->nodes[hs_topo_find(placed, &peers[REPLICA].id)].master,
-                      hs_topo_find(placed, &peers[MASTER].id));
 }
 
 FIXTURE(.setup = prepare_fleet, .teardown = tear_down);

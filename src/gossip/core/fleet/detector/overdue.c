@@ -33,8 +33,7 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
         return sooner(fleet_silent_at(c, ix), fleet_probe_at(c, ix));
     if (is_split && !is_pair && c->now.mono.ms >= p->keeps_until) /* it may yet become kept */
         return fleet_silent_at(c, ix) + c->conf.node_timeout_ms + core_delay_margin_ms(c);
-    return (is_split || !is_slotless(c) ? fleet_silent_at(c, ix) : last_at) +
-           core_delay_margin_ms(c);
+    return (is_split ? fleet_silent_at(c, ix) : last_at) + core_delay_margin_ms(c);
 }
 
 static bool may_keep(const struct hs_core *c, uint16_t ix)

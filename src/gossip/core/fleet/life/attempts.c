@@ -10,7 +10,6 @@
 enum {
     ADMISSION_MS = 10000,  /* from the peer's reply to its record; the peer may be overloaded */
     RETRY_MS = 15000,      /* longer than the pause between an isolated node's rounds */
-    SLOTS_MET_MS = 60000,  /* time to learn the slots of a cluster that this node has met */
     SHED_PAUSE_FACTOR = 3, /* so a joiner spends a quarter of its time in queues */
 };
 
@@ -165,28 +164,6 @@ void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16
     adopt(c, attempt_of(c, placeholder), ix);
 }
 
-/* Meeting two clusters with slots would merge them. Another cluster may also own the address of a
- * former member by now. */
-static bool is_safe_to_meet(struct hs_core *c, const struct attempt *a, const struct message *m)
-{
-    struct join *j = &c->fleet.join;
-    const uint8_t *frame = m->view->frame;
-    bool knows_slots = (hs_wire_marks(frame).abilities & HS_ABLE_SLOTLESS) == 0;
-
-    if (core_is_contact(c, m->sender))
-        return true;
-    if (a->kind == TARGET_CONTACT)
-        return is_slotless(c) && !knows_slots &&
-               hs_get32(frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
-    if (!knows_slots)
-        return true;
-    if (!is_slotless(c) ||
-        (j->slots_met_at != 0 && c->now.mono.ms - j->slots_met_at < SLOTS_MET_MS))
-        return false;
-    j->slots_met_at = c->now.mono.ms;
-    return true;
-}
-
 static void take_referrals(struct hs_core *c, const struct hs_view *v)
 {
     struct join *j = &c->fleet.join;
@@ -201,41 +178,13 @@ static void take_referrals(struct hs_core *c, const struct hs_view *v)
     }
 }
 
-/* A peer without the fleet's marks admits a stranger by MEET, and then connects to the stranger. If
- * that peer still lists this node, only a summary makes it send its own record. */
 static void introduce(struct hs_core *c, struct hs_link l)
 {
-    bool is_fleet_link = c->links[l.ix].is_fleet_link;
-    uint32_t len = HS_MESH_HDR_LEN;
-
-    if (!is_fleet_link)
-        fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
     uint8_t *frame = core_mesh_frame(c);
 
-    if (frame == NULL)
-        return;
-    len += core_mesh_put_member(c, SELF, frame + len);
-    if (!is_fleet_link)
-        len += core_mesh_put_summary(c, frame + len);
-    core_mesh_send(c, l, HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR, len);
-}
-
-static void meet_stranger(struct hs_core *c, struct hs_link l, struct attempt *a,
-                          const struct message *m)
-{
-    struct hs_seed target = a->target;
-
-    if (!c->links[l.ix].reads_mesh) { /* only the heartbeats of a full mesh can reach this peer */
-        end(c, a, FOUND_MEMBER);
-        uint16_t ix = core_handshake_start(c, target.ip, target.port, target.cport, HS_NODE_MEET);
-        if (ix != NIL16)
-            edit_past(c, ix)->meet = MEET_SEED;
-    } else if (m->view->gossip_n > 0 && c->links[l.ix].is_fleet_link) {
-        take_referrals(c, m->view);
-        end(c, a, FOUND_BUSY);
-    } else {
-        introduce(c, l);
-    }
+    if (frame != NULL)
+        core_mesh_send(c, l, HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR,
+                       HS_MESH_HDR_LEN + core_mesh_put_member(c, SELF, frame + HS_MESH_HDR_LEN));
 }
 
 /* Handles a PONG on the link of a placeholder. `sender` is NIL16 if the peer is no member. */
@@ -255,15 +204,16 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
     } else if (sender != NIL16 && fleet_is_trusted(c, sender) && c->own.life == HS_LIFE_MEMBER) {
         end(c, a, FOUND_MEMBER);
     } else if (sender != NIL16) {
-        if (!c->links[l.ix].is_fleet_link)
-            fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
         adopt(c, a, sender);
     } else if ((hs_wire_marks(m->view->frame).abilities & HS_NAMED_LEFT) != 0) {
         end(c, a, FOUND_GONE);
-    } else if (!hs_wire_id_valid(m->sender) || core_is_departing(c) || !is_safe_to_meet(c, a, m)) {
+    } else if (!hs_wire_id_valid(m->sender) || core_is_departing(c)) {
         end(c, a, FOUND_NOTHING);
+    } else if (m->view->gossip_n > 0) {
+        take_referrals(c, m->view);
+        end(c, a, FOUND_BUSY);
     } else {
-        meet_stranger(c, l, a, m);
+        introduce(c, l);
     }
 }
 

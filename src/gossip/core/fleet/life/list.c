@@ -9,8 +9,8 @@ enum {
     FOUNDING_MS = 5000,   /* time for an existing fleet to find seeds that have lost their files */
     GROWTH_MS_MAX = 9000, /* a join burst adds this at most, so a member answers within 15 s */
     PEER_WAIT_MS_MIN =
-        15000,          /* a peer gets this long to send its list, whatever service-hold-time is */
-    UNMARKED_BEATS = 5, /* a node without `fleet` does not mark the end of its table */
+        15000,       /* a peer gets this long to send its list, whatever service-hold-time is */
+    TABLE_BEATS = 5, /* the end of a table is lost with its link */
 };
 
 /* The contacts that were alive when last seen, and of which nothing is known since. */
@@ -41,14 +41,6 @@ void core_fleet_list_reset(struct hs_core *c)
     core_changed(c);
 }
 
-/* The hash of such a neighbour may never match, for example if it lists a member that failed before
- * this node's conversion to a fleet. */
-static bool has_unmarked_table(const struct hs_core *c, const struct neighbour *n)
-{
-    return !c->links[n->link.ix].is_fleet_link && c->fleet.list.table_at != 0 &&
-           !core_fleet_has_join_burst(c);
-}
-
 /* Call after the items of each frame. */
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash)
 {
@@ -71,7 +63,7 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
     if ((n->flags & HS_MESH_NO_LIST) != 0)
         return;
     l->peer_until = later(l->peer_until, now + 2 * (int64_t)c->conf.node_timeout_ms);
-    if (has_table || has_unmarked_table(c, n)) {
+    if (has_table) {
         complete(c);
     } else if (l->table_at != 0 && now - l->requested_at >= core_mesh_beat_ms(c)) {
         l->requested_at = now;
@@ -113,10 +105,9 @@ void fleet_review_list(struct hs_core *c)
     struct fleet *f = &c->fleet;
     struct list_wait *l = &f->list;
     int64_t now = c->now.mono.ms;
-    bool is_linked = c->own.life == HS_LIFE_MEMBER || has_direct_members(c);
+    bool is_linked = c->own.life == HS_LIFE_MEMBER;
 
-    if (l->table_at == 0 && is_linked &&
-        now - f->joined_at >= UNMARKED_BEATS * core_mesh_beat_ms(c))
+    if (l->table_at == 0 && is_linked && now - f->joined_at >= TABLE_BEATS * core_mesh_beat_ms(c))
         l->table_at = now;
     if (core_list_is_complete(c) || core_is_departing(c))
         return;

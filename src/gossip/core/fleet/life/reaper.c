@@ -21,8 +21,7 @@ enum {
     SWEEP_REAPED_MAX = 100, /* per step; bounds its notes, and the cost of the next snapshot */
 };
 
-/* A fleet member also drops a node that has never sent a record. Redis servers and other direct
- * members have a stub instead. */
+/* A fleet member also drops a node that has never sent a record. */
 static bool is_reapable(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];

@@ -154,22 +154,6 @@ TEST(a_seed_has_one_timeout_after_its_reply_to_send_its_record)
     ASSERT_AFTER(3000, !is_up(peers[SEED].out));
 }
 
-TEST(the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_has_just_booted,
-     .loops = 2)
-{
-    s.now.mono.ms = 1000;
-    peers[1].abilities = peers[2].abilities = 0;
-    silence(1, 2);
-    start_with(0);
-    set_seed(1);
-    hello(accepts(1), HS_MSG_PONG);
-    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_MEMBER], 1);
-    set_seeds((struct hs_seed[]){seed_of(2)}, 1, true);
-    run(59999 + _i);
-    hello(accepts(2), HS_MSG_PONG);
-    ck_assert_int_eq(peers[2].got_items[HS_ITEM_MEMBER], _i);
-}
-
 TEST(a_seed_that_has_answered_just_before_the_hold_time_ends_gets_15_seconds_from_the_start)
 {
     s.conf.has_seeds = true;

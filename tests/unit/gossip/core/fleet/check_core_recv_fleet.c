@@ -45,27 +45,17 @@ TEST(an_unsolicited_pong_does_not_unlist_this_node)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
 }
 
-static const struct {
-    bool is_suspect, is_unlisted;
-} old_members[] = {{false, false}, {true, false}, {false, true}};
-
-TEST(a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this_node,
-     .loops = ROWS(old_members))
+TEST(a_record_without_a_reap_time_adds_no_member_and_ends_a_known_one)
 {
-    peers[2].fleet = 0;
-    silence(2, 2);
-    start_with(1);
-    record_arrives(2);
-    while (peers[2].dials_n == 0)
-        run(FLUSH_MS);
-    if (old_members[_i].is_suspect)
-        status_arrives(2, HS_MESH_SUSPECT);
-    peers[2].abilities |= old_members[_i].is_unlisted ? HS_NAMED_UNLISTED : 0;
-    hello(accepts(2), HS_MSG_PONG);
-    ck_assert_uint_eq(peers[2].got[HS_MSG_MEET],
-                      old_members[_i].is_suspect || old_members[_i].is_unlisted);
-    ck_assert_uint_eq(peers[2].asks_n, 1);
-    ck_assert_uint_eq(extra_abilities(2), _i == 0 ? 0 : HS_NAMED_AUTOMATIC);
+    start_with(2);
+    for (uint32_t i = 2; i <= 3; i++) {
+        peers[i].life.reap_after_ms = 0;
+        peers[i].version += 2;
+        record_arrives(i);
+    }
+    run((UNCONFIRMED_TIMEOUTS + 1) * TIMEOUT_MS);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_FAIL);
+    ck_assert(!is_listed(3));
 }
 
 /* ---- clones ---- */
@@ -227,12 +217,12 @@ TEST(for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verdict,
 
 /* ---- relayed records ---- */
 
-TEST(a_member_without_any_version_is_not_added, .loops = 2)
+TEST(a_member_without_a_record_is_not_added, .loops = 2)
 {
     start_with(1);
     peers[2].version = (uint64_t)_i;
     record_arrives(2);
-    ck_assert_int_eq(is_listed(2), _i == 1);
+    ck_assert(!is_listed(2));
 }
 
 TEST(the_lowest_hash_of_a_name_is_a_name_like_any_other)

@@ -65,14 +65,6 @@ TEST(a_suspicion_changes_no_snapshot)
     ck_assert_uint_eq(hs_core_version(s.core), version);
 }
 
-TEST(a_replica_stays_a_replica_when_it_is_suspected)
-{
-    peers[PEER].master = 1;
-    start_with(4);
-    suspect(PEER, PEER);
-    ck_assert_uint_eq(shown(PEER)->flags & (HS_NODE_MASTER | HS_NODE_SLAVE), HS_NODE_SLAVE);
-}
-
 TEST(a_verdict_is_sudden_unless_the_current_record_is_gone, .loops = 2)
 {
     bool has_refuted = _i == 1;
@@ -112,15 +104,6 @@ TEST(a_new_member_gets_no_traffic_if_it_has_failed_or_was_suspected_for_a_timeou
     ck_assert_int_eq(state_of(PEER), arrivals[_i].state);
     if (arrivals[_i].state != HS_MEMBER_OK)
         ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].note.number, arrivals[_i].down_ms);
-}
-
-TEST(a_stub_ends_the_suspicion_of_a_member)
-{
-    start_calm(4);
-    suspect(PEER, PEER);
-    peers[PEER].version++;
-    record_arrives(PEER);
-    ck_assert_uint_eq(s.core->fleet.suspects_n, 0);
 }
 
 TEST(a_member_shows_the_hold_and_the_throttle_of_its_record, .loops = 3)

@@ -217,20 +217,6 @@ TEST(a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial)
     ck_assert(peers[SUSPECT].is_reported);
 }
 
-TEST(with_slots_the_observers_neither_report_nor_decide)
-{
-    peers[1].has_slot = true;
-    silence(SUSPECT, SUSPECT);
-    start_with_suspect(4);
-    report_arrives(3);
-    report_arrives(4);
-    run(2 * TIMEOUT_MS);
-    ck_assert(!peers[SUSPECT].is_reported);
-    ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_PFAIL);
-    ck_assert_uint_eq(view()->confirmations, 0);
-    ck_assert_uint_eq(COUNTER(reports_added), 0);
-}
-
 static void reports_arrive(uint32_t about, const struct hs_node_id *by, uint32_t n)
 {
     add_item((struct hs_item){.type = HS_ITEM_TALLY,

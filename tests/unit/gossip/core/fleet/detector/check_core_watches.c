@@ -48,10 +48,13 @@ TEST(a_refused_connection_proves_nothing_about_a_neighbour)
 
 TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
 {
-    peers[PEER].version--;
-    start_with_distant_peer();
+    silence(PEER, PEER);
+    start_with(1);
+    meet(PEER, false);
     run_until_dialled(PEER);
-    peers[PEER].version++;
+    hello(accepts(PEER), HS_MSG_PONG);
+    closes(peers[PEER].out);
+    RUN_UNTIL(peers[PEER].dials_n == 2);
     record_arrives(PEER);
     dial_fails(PEER, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
@@ -102,7 +105,7 @@ TEST(only_the_dialler_may_ask_to_close_a_link)
     ck_assert(is_up(peers[PEER].in));
 }
 
-TEST(a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh)
+TEST(a_successor_that_becomes_a_node_of_another_kind_is_lost)
 {
     peers[PEER].fleet = 0;
     start_with_distant_peer();
@@ -110,11 +113,8 @@ TEST(a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh)
     make_cluster_node(PEER, NAME, HS_MESH_NONE);
     peers[PEER].host = HOST_ANSWERS;
     accepts(PEER);
-    run(2 * TIMEOUT_MS);
-    ck_assert_int_eq(shown(PEER)->mesh, HS_TOPO_FULL_MESH);
-    ck_assert_int_eq(state_of(PEER), HS_MEMBER_OK);
-    ck_assert_uint_gt(peers[PEER].got[HS_MSG_PING], 2);
-    ck_assert_uint_eq(peers[PEER].asks_n, 0);
+    run((UNCONFIRMED_TIMEOUTS + 1) * TIMEOUT_MS);
+    ck_assert_int_ne(state_of(PEER), HS_MEMBER_OK);
 }
 
 /* Starts with nine neighbours, which stop answering. */

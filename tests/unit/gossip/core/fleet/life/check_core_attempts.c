@@ -2,7 +2,7 @@
 /* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
-enum { SEED = 9, SLOTS_MET_MS = 60000, ROUND_MS_MAX = 8000 };
+enum { SEED = 9, ROUND_MS_MAX = 8000 };
 
 static void set_up(void)
 {
@@ -24,34 +24,22 @@ static bool has_own_record(uint32_t i)
     return peers[i].got_items[HS_ITEM_MEMBER] > 0;
 }
 
-static const struct {
-    bool is_stranger, is_unnamed, knows_slots, we_know_slots, is_met;
-} occupants[] = {
-    {.is_stranger = true, .is_met = true},
-    {.is_stranger = true, .is_unnamed = true},
-    {.is_stranger = true, .knows_slots = true},
-    {.is_stranger = true, .we_know_slots = true},
-    {.knows_slots = true, .we_know_slots = true, .is_met = true},
-};
+enum { STRANGER, NAMED_NODE, UNNAMED_NODE, OCCUPANTS };
 
-TEST(a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_slots,
-     .loops = ROWS(occupants))
+TEST(a_stranger_at_a_contact_is_met_only_if_it_is_a_member_of_this_fleet, .loops = OCCUPANTS)
 {
     start_from(nodes_conf(1));
-    if (occupants[_i].is_stranger)
-        peers[1].id = peers[SEED].id;
-    if (occupants[_i].is_unnamed)
-        make_cluster_node(1, 0, HS_MESH_SPARSE);
-    if (occupants[_i].knows_slots)
-        peers[1].abilities = 0;
-    peers[2].has_slot = occupants[_i].we_know_slots;
+    peers[1].id = peers[SEED].id;
+    if (_i != STRANGER)
+        make_cluster_node(1, _i == NAMED_NODE ? NAME : 0, HS_MESH_SPARSE);
     joins(2);
     run(FLUSH_MS);
     ck_assert_uint_eq(peers[1].got[HS_MSG_PING], 1);
-    ck_assert_int_eq(is_listed(1), occupants[_i].is_met);
+    ck_assert_int_eq(is_listed(1), _i == STRANGER);
+    ck_assert_int_eq(has_own_record(1), _i == STRANGER);
 }
 
-enum { REINSTALLED, OTHER_FLEET, UNNAMED, HAS_SLOTS, HAS_LEFT, FORGOTTEN, SUCCESSORS };
+enum { REINSTALLED, OTHER_FLEET, UNNAMED, NAMED, HAS_LEFT, FORGOTTEN, SUCCESSORS };
 
 TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet, .loops = SUCCESSORS)
 {
@@ -66,76 +54,19 @@ TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet, .loo
     peers[2].id = peers[SEED].id;
     if (_i == OTHER_FLEET)
         peers[2].life.cluster_name = OTHER_NAME;
-    if (_i == UNNAMED)
-        make_cluster_node(2, 0, HS_MESH_SPARSE);
-    if (_i == HAS_SLOTS || _i == HAS_LEFT)
-        peers[2].abilities = _i == HAS_LEFT ? HS_ABLE_SLOTLESS | HS_NAMED_LEFT : 0;
+    if (_i == UNNAMED || _i == NAMED)
+        make_cluster_node(2, _i == NAMED ? NAME : 0, HS_MESH_CAPABLE);
+    if (_i == HAS_LEFT)
+        peers[2].abilities = HS_ABLE_SLOTLESS | HS_NAMED_LEFT;
     RUN_UNTIL(COUNTER(id_mismatch) > 0);
     run(FLUSH_MS);
     ck_assert_int_eq(is_listed(2), _i == REINSTALLED);
-}
-
-TEST(a_second_seed_that_knows_slots_is_not_met_for_a_minute)
-{
-    peers[1].abilities = peers[2].abilities = 0;
-    start_with(0);
-    set_seed(1);
-    ck_assert(is_listed(1));
-    set_seed(2);
-    run(SLOTS_MET_MS - BEAT_MS);
-    ck_assert_uint_gt(peers[2].got[HS_MSG_PING], 0);
-    ck_assert(!has_own_record(2));
-    run(ROUND_MS_MAX);
-    ck_assert(is_listed(2));
-}
-
-TEST(a_node_that_knows_slots_meets_no_stranger_that_knows_slots)
-{
-    peers[1].has_slot = true;
-    peers[SEED].abilities = 0;
-    start_with(1);
-    set_seed(SEED);
-    run(ROUND_MS_MAX);
-    ck_assert_uint_gt(peers[SEED].got[HS_MSG_PING], 0);
-    ck_assert(!has_own_record(SEED));
-}
-
-TEST(a_seed_in_a_full_mesh_gets_one_handshake_with_meet, .loops = 2)
-{
-    make_cluster_node(SEED, 0, HS_MESH_NONE);
-    struct hs_link l = connect_to_seed();
-
-    if (_i == 1)
-        meet(SEED, false);
-    hello(l, HS_MSG_PONG);
-    ck_assert(!is_up(l));
-    peers[SEED].host = HOST_ANSWERS;
-    run(2 * TICK_MS);
-    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 1);
-    ck_assert(is_listed(SEED));
-    ck_assert(!has_own_record(SEED));
 }
 
 static struct hs_gossip referral_to(uint32_t i)
 {
     return (struct hs_gossip){
         .id = peers[i].id, .ip = peers[i].ip, .port = 7000, .cport = (uint16_t)(CPORT + i)};
-}
-
-TEST(a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobody)
-{
-    struct hs_gossip gossip = referral_to(1);
-
-    peers[SEED].fleet = 0;
-    peers[SEED].gossip = &gossip;
-    peers[SEED].gossip_n = 1;
-    hello(connect_to_seed(), HS_MSG_PONG);
-    run(FLUSH_MS);
-    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 1);
-    ck_assert_uint_eq(extra_abilities(SEED), HS_NAMED_AUTOMATIC | HS_NAMED_ADMITS);
-    ck_assert_uint_eq(peers[SEED].got_items[HS_ITEM_SUMMARY], 1);
-    ck_assert(has_own_record(SEED));
-    ck_assert_uint_eq(peers[1].dials_n, 0);
 }
 
 TEST(the_first_three_referrals_with_a_valid_address_are_dialled)
@@ -242,32 +173,16 @@ TEST(a_stub_of_the_seed_does_not_complete_the_attempt)
     ck_assert_uint_eq(view()->seeds.failures_n, 1);
 }
 
-TEST(a_seed_that_is_a_direct_member_does_not_take_over_the_connection)
+TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour)
 {
-    struct hs_link l = connect_to_seed();
-
-    joins(1);
-    peers[SEED].version++;
-    record_arrives(SEED);
-    hello(l, HS_MSG_PONG);
-    ck_assert(!is_up(l));
-    ck_assert_uint_eq(view()->seeds.failures_n, 0);
-}
-
-TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour, .loops = 2)
-{
-    bool needs_meet = _i == 1;
     struct hs_link l = connect_to_seed();
 
     joins(1);
     failed_record_arrives(SEED, 0);
-    peers[SEED].fleet = needs_meet ? 0 : HS_FLEET_MEMBER;
     hello(l, HS_MSG_PONG);
     ck_assert(is_up(l));
     ck_assert_uint_eq(peers[SEED].asks_n, 1);
-    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], needs_meet);
-    ck_assert_uint_eq(extra_abilities(SEED),
-                      HS_NAMED_ADMITS | (needs_meet ? HS_NAMED_AUTOMATIC : 0));
+    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 0);
 }
 
 TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)

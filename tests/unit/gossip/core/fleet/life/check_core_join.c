@@ -154,16 +154,6 @@ TEST(the_current_epoch_starts_no_lower_than_the_saved_config_epoch)
     ck_assert_uint_eq(view()->current_epoch, 5);
 }
 
-TEST(a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats)
-{
-    peers[1].fleet = peers[1].flags = 0;
-    start_with(1);
-    run(4 * BEAT_MS);
-    ck_assert(!view()->has_list);
-    run(5 * BEAT_MS);
-    ck_assert(view()->has_list);
-}
-
 TEST(a_new_node_waits_with_a_neighbour_that_misses_most_members)
 {
     peers[1].flags = HS_MESH_NO_LIST | HS_MESH_MISSES_MOST;
@@ -259,7 +249,7 @@ TEST(a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, .loops = 2)
     start_from(nodes_conf(1));
     run(10);
     peers[1].id = peers[SEED].id;
-    peers[1].abilities = 0; /* the stranger knows slots, so it is not met */
+    peers[1].fleet = 0; /* the stranger is no fleet member, so it is not met */
     if (_i == 0)
         dial_fails(1, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     else

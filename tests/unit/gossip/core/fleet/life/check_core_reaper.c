@@ -51,22 +51,6 @@ TEST(a_member_that_is_down_does_not_crowd_the_table)
     ck_assert(!is_listed(TABLE));
 }
 
-TEST(voters_replicas_their_masters_and_members_without_a_reap_time_stay)
-{
-    enum { VOTER = 2, MASTER, REPLICA, PERMANENT, PLAIN };
-
-    peers[VOTER].has_slot = true;
-    peers[REPLICA].master = MASTER;
-    peers[PERMANENT].life.reap_after_ms = 0;
-    start_with(1);
-    for (uint32_t i = VOTER; i <= PLAIN; i++)
-        failed_record_arrives(i, REAP_MS - 3 * TIMEOUT_MS);
-    ck_assert(is_listed(PLAIN));
-    run(3 * TIMEOUT_MS + BEAT_MS);
-    for (uint32_t i = VOTER; i <= PLAIN; i++)
-        ck_assert_int_eq(is_listed(i), i != PLAIN);
-}
-
 TEST(a_member_in_service_gets_time_to_refute_an_old_verdict, .loops = 2)
 {
     bool refutes = _i == 1;
@@ -103,8 +87,6 @@ TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
 
 TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
 {
-    peers[2].mesh = HS_MESH_CAPABLE;
-    peers[2].fleet = 0;
     silence(2, 2);
     start_with(1);
     meet(2, false);
