@@ -105,7 +105,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Nodes of {{ $labels.job }} see different numbers of nodes"
-          runbook: "Compare their CLUSTER NODES or /api/cluster. CLUSTER MEET a missing node, and CLUSTER FORGET a removed one."
+          runbook: "Compare their HEARSAY MEMBERS or /api/cluster. CLUSTER MEET a missing node, and CLUSTER FORGET a removed one."
           docs: "docs/guides/slots.md#network-and-membership"
       - alert: HearsayConditionHolds
         expr: hearsay_condition{kind!~"publishers_wait|deliveries_lag"} > 0

@@ -1,5 +1,4 @@
-/* members.c - reads the members from the target's CLUSTER NODES, and connects to some of
- * them.
+/* members.c - reads the members from the target, and connects to some of them.
  *
  * The target comes first, and the others follow by node ID. Publishers are taken from the start of
  * that list and subscribers from its end, so that they share as few members as possible.
@@ -91,7 +90,7 @@ static int start(struct broadcast *b, struct member *members, bool publishes)
             (void)refuse("skipping the member at %s: %s", s->name, why);
             if (++b->unreachable_n > UNREACHABLE_MAX)
                 return refuse("more than %d members are unreachable. Run the tool where the "
-                              "addresses in CLUSTER NODES can be reached. If the members are in "
+                              "members' addresses can be reached. If the members are in "
                               "protected mode, use --mode check, which needs only one member",
                               UNREACHABLE_MAX);
             continue;

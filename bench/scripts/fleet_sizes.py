@@ -16,7 +16,7 @@ LOAD = ("--services", "16", "--instance-tags", "3", "--churn", "100", "--queries
 ROUTES = ((HTTP_PORT, "/api/prometheus-sd"), (HTTP_PORT, "/api/services"),
           (HTTP_PORT, "/api/cluster"), (HTTP_PORT, "/api/view"), (CONSUL_PORT, "/v1/catalog/nodes"),
           (CONSUL_PORT, "/v1/catalog/services"), (CONSUL_PORT, "/v1/health/state/any"))
-COMMANDS = ("HEARSAY MEMBERS", "HEARSAY SERVICES", "CLUSTER NODES")
+COMMANDS = ("HEARSAY MEMBERS", "HEARSAY SERVICES")
 PROBE_GAP_S = 0.005
 
 

@@ -39,8 +39,8 @@ int target_clean(struct target *t)
             return refuse_unreachable(t);
         bool is_replaced = resets == 0 && memcmp(&m.id, &t->self.id, sizeof(m.id)) != 0;
         if (is_replaced || m.real_n > 0 || m.has_slots || m.has_master) {
-            return refuse("the target was %s during the run, so it was not reset. Check CLUSTER "
-                          "NODES for emulated peers, whose IDs end in " PEER_ID_MARK ".",
+            return refuse("the target was %s during the run, so it was not reset. Check its "
+                          "members for emulated peers, whose IDs end in " PEER_ID_MARK ".",
                           is_replaced ? "replaced or reset" : "given a real peer or slots");
         }
         if (resets > 0 && m.emulated_n + m.handshake_n == 0)

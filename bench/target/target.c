@@ -1,6 +1,7 @@
 /* target.c - the control connection to the target, and the parsing of its replies. */
 #include "target.h"
 
+#include "hearsay/buffer.h"
 #include "hearsay/server_text.h"
 
 #include <errno.h>
@@ -302,10 +303,58 @@ static void count_member(const struct hs_nodes_line *line, struct members *m)
     }
 }
 
+static bool is_hearsay(struct target *t)
+{
+    const char *info = TARGET_CALL(t, "INFO", "server");
+
+    return info != NULL && strstr(info, "\nserver_name:hearsay\r") != NULL;
+}
+
+/* Writes a member of HEARSAY MEMBERS as a line of CLUSTER NODES. Only the target's bus port is
+ * known, and a member that has left counts as failed. */
+static void put_line(struct hs_buffer *out, struct hs_reply member, const char *own_id,
+                     int64_t bus_port)
+{
+    struct hs_reply id = reply_value(member, "id"), ip = reply_value(member, "ip");
+    struct hs_reply state = reply_value(member, "state"), address = reply_value(member, "address");
+    const char *port = memrchr(address.text, ':', address.n);
+    bool is_own = hs_reply_equals(&id, own_id);
+
+    hs_buffer_printf(out, "%.*s %.*s:%ld@%d %smaster%s - 0 0 0 connected\n", (int)id.n, id.text,
+                     (int)ip.n, ip.text, port != NULL ? strtol(port + 1, NULL, 10) : 0,
+                     is_own ? (int)bus_port : 0, is_own ? "myself," : "",
+                     is_own || hs_reply_equals(&state, "ok") ? ""
+                     : hs_reply_equals(&state, "pfail")      ? ",fail?"
+                                                             : ",fail");
+}
+
+/* Leaves the members in t->reply, as CLUSTER NODES would. */
+static bool list_fleet(struct target *t, struct members *m)
+{
+    struct hs_reply reply;
+    struct hs_buffer text = {0};
+
+    if (!TARGET_ASK(t, &reply, "HEARSAY", "STATUS", "MYSELF"))
+        return false;
+    int64_t bus_port = reply_value(reply, "bus-port").number;
+    m->handshake_n = (uint32_t)reply_value(reply, "handshakes").number;
+    const char *own_id = TARGET_CALL(t, "CLUSTER", "MYID");
+    if (own_id == NULL || !TARGET_ASK(t, &reply, "HEARSAY", "MEMBERS"))
+        return false;
+    for (struct hs_reply member; hs_reply_shift(&reply, &member);)
+        put_line(&text, member, own_id, bus_port);
+    free(t->reply);
+    t->reply = text.failed || text.n == 0 ? NULL : strndup(text.p, text.n);
+    hs_buffer_free(&text);
+    return t->reply != NULL;
+}
+
 bool target_members(struct target *t, struct members *m)
 {
     *m = (struct members){0};
-    if (TARGET_CALL(t, "CLUSTER", "NODES") == NULL)
+    if (TARGET_CALL(t, "CLUSTER", "NODES") == NULL &&
+        !(strstr(t->error, "cluster support disabled") != NULL && is_hearsay(t) &&
+          list_fleet(t, m)))
         return false;
     struct hs_nodes_reader r = {.rest = {t->reply, strlen(t->reply)}};
     for (struct hs_nodes_line line; hs_nodes_next(&r, &line);)

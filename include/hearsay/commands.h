@@ -19,6 +19,11 @@
 
 #define HS_COMMANDS_REDIS_VERSION "7.2.4" /* the compatibility level */
 
+static inline const char *hs_commands_mode(const struct hs_topo *t)
+{
+    return t->is_fleet ? "standalone" : "cluster";
+}
+
 struct hs_commands;
 
 /* The latest connection test of a peer, for HEARSAY WHY. */

@@ -84,6 +84,7 @@ struct hs_health_facts {
     uint32_t crashes_n;
     struct hs_health_threads threads;
     uint64_t refused_clients_n;          /* for lack of room, in the last review period */
+    bool has_refused_script;             /* lately */
     const struct hs_topo_node *excluded; /* a member that is up, but outside bus-allow; or NULL */
     int dial_error;         /* an errno if this member cannot connect to others; else 0 */
     const char *throttling; /* by a CPU limit; NULL or "" for none */

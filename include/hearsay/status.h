@@ -46,12 +46,14 @@ struct hs_status_reported {
     struct hs_status_reload reload;
     uint64_t refused_clients_n;
     int dial_error;
+    int64_t script_ms; /* mono ms of the last refused script, or 0 */
 };
 
 void hs_status_set_join_error(struct hs_status *s, const char *text);
 void hs_status_set_throttling(struct hs_status *s, const char *text);
 void hs_status_set_threads(struct hs_status *s, const struct hs_health_threads *threads);
 void hs_status_set_refused_clients(struct hs_status *s, uint64_t n);
+void hs_status_note_script(struct hs_status *s);
 void hs_status_set_dial_error(struct hs_status *s, int error);
 void hs_status_set_reload(struct hs_status *s, const struct hs_status_reload *outcome);
 

@@ -127,7 +127,7 @@ class Fleet(BenchCase):
         directory = self.directory()
         node, other = self.node(HEARSAYD, *FLEET, "--dir", directory), self.node(HEARSAYD, *FLEET)
         node.call("CLUSTER", "MEET", THERE4, other.port)
-        until(lambda: other.call("CLUSTER", "MYID") in node.call("CLUSTER", "NODES"))
+        until(lambda: other.call("CLUSTER", "MYID") in str(node.call("HEARSAY", "MEMBERS")))
         self.refused(node, "already in a cluster")
         third = self.node(HEARSAYD, *FLEET, "--join", f"{THERE4}:{other.port}")
         until(lambda: third.info("known_nodes") == 3)

@@ -15,7 +15,8 @@ class FirstSteps(FleetCase):
             inbox.call("SUBSCRIBE", "news")
         done = ctl(nodes[0], "publish", "news", "hello, world")
         self.assertEqual((done.returncode, done.stdout),
-                         (0, "Published. This node has 1 subscriber for the channel.\n"))
+                         (0, "Published. 'hearsayctl ask' also confirms that the members have a "
+                             "message.\n"))
         done = ctl(nodes[0], "--json", "publish", "news", "--", "-1")
         self.assertEqual(json.loads(done.stdout), {"ok": True, "subscribers": 1})
         for inbox in inboxes:

@@ -91,7 +91,7 @@ class Renewal(FleetCase):
         self.files = self.ca.sign("second")
         node = self.member(seed, "--tls-expected-peer-name", "second")
         self.wait(lambda: "hostname mismatch" in node.read_log())
-        self.assertEqual(len(seed.call("CLUSTER", "NODES").splitlines()), 1)
+        self.assertEqual(len(seed.call("HEARSAY", "MEMBERS")), 1)
         self.assertEqual(node.call("CONFIG", "SET", "tls-expected-peer-name", "first second"), "OK")
         self.settle([seed, node])
 

@@ -14,6 +14,7 @@ from lib.fleet_case import FleetCase, counter, ctl, events, join, members, my_id
 from lib.interop import bus
 
 FLEET = ("--fleet", "prod")
+HIGH_PORT = 61999  # above the kernel's ports for connections, and without the usual bus port
 
 
 class Fleet(FleetCase):
@@ -34,6 +35,23 @@ class Fleet(FleetCase):
             for words in (), ("MYSELF",):
                 self.assertEqual(node.call("HEARSAY", "STATUS", *words)[::2],
                                  f"{general} {own} {rest} {last}".split())
+
+    def test_a_member_is_a_standalone_server(self):
+        node = self.node(*FLEET).start()
+        self.assertRegex(node.call("INFO"), r"(?s)redis_mode:standalone.*cluster_enabled:0")
+        self.assertIn("standalone", node.call("HELLO", 2))
+        self.assertEqual(node.call("CONFIG", "GET", "cluster-enabled")[1], "no")
+        self.assertEqual(node.call("SELECT", 1), "OK")
+        for words in "NODES", "SLOTS", "SHARDS", f"SETSLOT 1 NODE {my_id(node)}":
+            self.assertIn("ERR This instance has cluster support disabled",
+                          str(node.call("CLUSTER", *words.split())))
+        self.assertNotIn("script", ctl(node, "status").stdout)
+        self.assertIn("UNSUPPORTED", str(node.call("EVAL", "return 1", 0)))
+        self.wait(lambda: "scripts-refused" in ctl(node, "--json", "status").stdout)
+
+    def test_a_seed_on_a_high_port_tells_its_bus_port(self):
+        seed = self.node(*FLEET, "--cluster-port", free_port(), port=HIGH_PORT).start()
+        self.settle([seed, self.node(*FLEET, *join(seed)).start()])
 
     def test_a_failing_join_names_the_seed(self):
         port = free_port()

@@ -23,8 +23,8 @@ class Names(FleetCase):
             stranger.call("CLUSTER", "MEET", "127.0.0.1", nodes[1].port)
             nodes[1].call("CLUSTER", "MEET", "127.0.0.1", stranger.port)
             self.expect_problem(stranger, "another cluster name")
-            self.wait(lambda: all("handshake" not in n.call("CLUSTER", "NODES")
-                                  for n in (stranger, nodes[1])))
+            self.wait(lambda: all("cluster_known_nodes:" + str(len(states(n))) in
+                                  n.call("CLUSTER", "INFO") for n in (stranger, nodes[1])))
             self.assertEqual([len(states(n)) for n in (stranger, *nodes)], [1, 2, 2])
 
     def test_a_wiped_seed_rejoins_a_cluster_with_slots(self):

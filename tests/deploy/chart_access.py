@@ -11,7 +11,7 @@ from lib.discovery_case import HEARSAYD
 
 PRIVATE, PUBLIC = "10.0.0.1", "203.0.113.1"
 PASSWORDS = {"admin": "first", "pubsub": "second"}
-QUERIES = ("ping", "cluster nodes", "role", "hearsay members", "hearsay services",
+QUERIES = ("ping", "cluster info", "role", "hearsay members", "hearsay services",
            "hearsay events last")
 MESSAGES = ("publish a b", "spublish a b", "hearsay ask a b", "hearsay reply ask:0", "subscribe a",
             "psubscribe *", "ssubscribe a", "pubsub channels", "pubsub numsub a")

@@ -21,7 +21,7 @@ from lib.resp import encode
 PEERS = int(os.environ.get("HS_PEERS", "16000"))
 DURATION_S = int(os.environ.get("HS_DURATION_S", "60"))
 COMMANDS = ("HEARSAY SERVICES", "HEARSAY SERVICES * SUMMARY", "HEARSAY MEMBERS", "HEARSAY STATUS",
-            "HEARSAY LINKS", "CLUSTER NODES", "CLUSTER SHARDS", "CLUSTER SLOTS", "CLUSTER LINKS")
+            "HEARSAY LINKS", "CLUSTER LINKS")
 PAGES = ("/api/prometheus-sd", "/api/services", "/api/cluster", "/metrics")
 CONSUL = ("health/state/any", "catalog/services", "catalog/nodes", "agent/members")
 

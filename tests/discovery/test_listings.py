@@ -40,8 +40,7 @@ class Listings(LargeFleetCase):
                     client.read()
 
     def replies_keep_their_order(self, node):
-        commands = ("HEARSAY SERVICES", "HEARSAY MEMBERS", "HEARSAY STATUS", "HEARSAY LINKS",
-                    "CLUSTER NODES", "CLUSTER SHARDS")
+        commands = ("HEARSAY SERVICES", "HEARSAY MEMBERS", "HEARSAY STATUS", "HEARSAY LINKS")
         listings = b"".join(encode(*command.split()) + encode("ECHO", f"<{i}>")
                             for i, command in enumerate(commands))
         skipped = encode("CLIENT", "REPLY", "SKIP") + encode("HEARSAY", "MEMBERS")
@@ -50,9 +49,8 @@ class Listings(LargeFleetCase):
             with socket.create_connection((node.address, node.port), timeout=60) as s:
                 s.sendall(data + encode("QUIT"))
                 text = read_all(s)
-            self.assertTrue(text.startswith(start) and text.endswith(b"<5>\r\n+OK\r\n"))
-            for i, mark in enumerate((b"service_tags", b"hostname", b"events-newest", b"one-way",
-                                      b"myself", b"replication-offset")):
+            self.assertTrue(text.startswith(start) and text.endswith(b"<3>\r\n+OK\r\n"))
+            for i, mark in enumerate((b"service_tags", b"hostname", b"events-newest", b"one-way")):
                 reply, text = text.split(b"<%d>" % i)
                 self.assertIn(mark, reply)
                 self.assertGreater(len(reply), 50 * PEERS)
@@ -61,14 +59,13 @@ class Listings(LargeFleetCase):
     def limits_are_named(self, node):
         node.call("CONFIG", "SET", "maxmemory-clients", "100kb")
         self.assertGreater(len(node.call("HEARSAY", "MEMBERS")), 1024)
-        self.assertIn("maxmemory-clients", str(node.call("CLUSTER", "SHARDS")))
         node.call("CONFIG", "SET", "maxmemory-clients", "40mb",
                   "client-output-buffer-limit", "normal 100kb 0 0")
         refused = ctl(node, "services")
         self.assertEqual(refused.returncode, 1)
         self.assertIn("limit of 102400 bytes. Raise client-output-buffer-limit", refused.stderr)
         node.call("CONFIG", "SET", "client-output-buffer-limit", "normal 0 0 0")
-        self.becomes(lambda: metric(node, "hearsay_admin_replies_refused_total"), 2)
+        self.becomes(lambda: metric(node, "hearsay_admin_replies_refused_total"), 1)
 
     def every_list_has_a_new_instance(self, node):
         for i in range(3):

@@ -171,7 +171,7 @@ def meet(nodes, done):
                 raise AssertionError(said)
     tell_again = lib.every(MEET_AGAIN_S, tell)
     lib.wait_until(lambda: done() or tell_again(), MEET_S,
-                   lambda: "\n".join(n.call("CLUSTER", "NODES") for n in nodes))
+                   lambda: "\n".join(str(n.call("HEARSAY", "MEMBERS")) for n in nodes))
 
 
 def ptrace(request, tid):

@@ -42,10 +42,11 @@ verb_observe() {
 # The versions of the npm packages run on Node.js 20.
 verb_clients() {
     local dir=build/clients
-    need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+    need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" php-cli php-redis python3-redis ruby-redis
     verb_build
     npm_install $dir tests/clients/{package.json,clients.js,asks.js}
     HS_NODE_MODULES=$ROOT/$dir tests/clients/node_clients.py
+    HS_NODE_MODULES=$ROOT/$dir tests/clients/plain_clients.py
     # Debian 12's redis-py lacks RESP3.
     [ -x $dir-conda/bin/python ] || conda_install $dir-conda redis-py || die "redis-py is missing"
     HS_NODE_MODULES=$ROOT/$dir $dir-conda/bin/python tests/clients/ask_clients.py

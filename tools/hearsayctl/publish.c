@@ -1,8 +1,6 @@
 /* publish.c - the publish command: PUBLISH for hosts without redis-cli. */
 #include "ctl.h"
 
-#include <inttypes.h>
-
 enum exit_status run_publish(const struct options *o)
 {
     struct server s;
@@ -18,8 +16,8 @@ enum exit_status run_publish(const struct options *o)
         json_number("subscribers", receivers.number);
         json_close('}');
     } else {
-        say_line(PLAIN, "Published. This node has %" PRId64 " subscriber%s for the channel.",
-                 receivers.number, plural((size_t)receivers.number));
+        say_line(PLAIN,
+                 "Published. 'hearsayctl ask' also confirms that the members have a message.");
     }
     server_close(&s);
     return EXIT_OK;

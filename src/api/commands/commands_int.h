@@ -347,6 +347,7 @@ void commands_turn(void *ctx, uint32_t reactor);
 
 /* Replies with an error and returns true if the node's store has data. */
 bool commands_refuse_beside_data(struct call *c);
+bool commands_refuse_in_fleet(struct call *c); /* standalone.c */
 /* ---- dispatch.c ---- */
 void commands_dispatch(struct session *s, const struct hs_published *view,
                        const struct hs_arg *argv, size_t argc);

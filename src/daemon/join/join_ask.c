@@ -69,6 +69,18 @@ static bool may_authenticate(const struct hs_conf *c, const char *ip)
            hs_conf_guard_auth_allows(c, ip);
 }
 
+/* A fleet member has no CLUSTER NODES. */
+static bool ask_bus_port(struct hs_remote *r, struct seed *s)
+{
+    struct hs_reply status, key, value;
+    if (HS_REMOTE_CALL(r, &status, "HEARSAY", "STATUS", "MYSELF") != 0)
+        return false;
+    while (s->cport == 0 && hs_reply_shift(&status, &key) && hs_reply_shift(&status, &value))
+        if (hs_reply_equals(&key, "bus-port"))
+            s->cport = (uint16_t)value.number;
+    return s->cport != 0;
+}
+
 /* Leaves note empty if the seed listed its cluster. Returns 0 for any reply, or a negative errno.
  */
 static int ask_nodes(struct hs_remote *r, const struct hs_conf *auth, struct seed *s,
@@ -85,6 +97,8 @@ static int ask_nodes(struct hs_remote *r, const struct hs_conf *auth, struct see
         snprintf(note, NOTE_LEN, "the client port closes the connection, as a TLS port does");
     else if (err == 0 && hs_reply_starts(&reply, "DENIED"))
         snprintf(note, NOTE_LEN, "the client port is protected");
+    else if (err == 0 && s->cport == 0 && hs_reply_starts(&reply, "ERR This instance has cluster"))
+        snprintf(note, NOTE_LEN, "%s", ask_bus_port(r, s) ? "" : "the seed is in no cluster");
     else if (err == 0 && reply.type == HS_REPLY_ERROR)
         snprintf(note, NOTE_LEN, "CLUSTER NODES failed with '%.*s'",
                  (int)(reply.n < 100 ? reply.n : 100), reply.text);

@@ -53,6 +53,10 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_CLIENTS_REFUSED, NULL,
                    "this node has just refused %" PRIu64 " client%s, because it has too many",
                    f->refused_clients_n, health_plural(f->refused_clients_n));
+    if (f->has_refused_script)
+        health_add(
+            a, HS_HEALTH_SCRIPTS_REFUSED, NULL,
+            "this member has lately refused EVAL, EVALSHA or FCALL, which published nothing");
     if (f->dial_error != 0)
         health_add_cause(a, HS_HEALTH_DIALS_FAIL, NULL, remedy_for_error(f->dial_error),
                          "this node cannot open connections to members that are up: %s",

@@ -74,6 +74,8 @@ static void add_certificate(struct hs_health_facts *f, struct hs_tls_dates dates
     f->certificate_left_s = dates.end_s - now_s;
 }
 
+enum { SCRIPT_MS = 600000 }; /* as in the problem scripts-refused */
+
 static void add_reported(struct hs_status *s, struct hs_status_report *h)
 {
     hs_lock_take(s->lock);
@@ -83,6 +85,8 @@ static void add_reported(struct hs_status *s, struct hs_status_report *h)
     h->facts.throttling = h->reported.throttling;
     h->facts.threads = h->reported.threads;
     h->facts.refused_clients_n = h->reported.refused_clients_n;
+    h->facts.has_refused_script =
+        h->reported.script_ms != 0 && hs_clock().mono.ms - h->reported.script_ms < SCRIPT_MS;
     h->facts.dial_error = h->reported.dial_error;
     h->facts.reload_error = h->reported.reload.error;
     h->facts.restart_for = h->reported.reload.restart_for;
@@ -154,6 +158,13 @@ void hs_status_set_join_error(struct hs_status *s, const char *text)
 {
     hs_lock_take(s->lock);
     snprintf(s->reported.join_error, sizeof(s->reported.join_error), "%s", text);
+    hs_lock_release(s->lock);
+}
+
+void hs_status_note_script(struct hs_status *s)
+{
+    hs_lock_take(s->lock);
+    s->reported.script_ms = hs_clock().mono.ms;
     hs_lock_release(s->lock);
 }
 

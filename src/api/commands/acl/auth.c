@@ -45,7 +45,7 @@ static void put_hello(struct call *c)
     report_text(c->out, "version", HS_COMMANDS_REDIS_VERSION);
     report_number(c->out, "proto", c->out->proto);
     report_number(c->out, "id", (int64_t)c->s->id);
-    report_text(c->out, "mode", "cluster");
+    report_text(c->out, "mode", hs_commands_mode(c->view->topo));
     report_text(c->out, "role", replica ? "replica" : "master");
     hs_resp_bulk_str(c->out, "modules");
     hs_resp_array(c->out, 0);

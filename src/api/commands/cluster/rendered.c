@@ -169,11 +169,10 @@ static void send_rendered(struct session *s, const struct hs_rendered *text, uin
     send_cached(s, limit);
 }
 
-/* A range of slots costs about as much as a node. CLUSTER SLOTS lists only nodes that serve slots.
- */
-static bool is_long(const struct hs_topo *t, enum render what)
+/* A range of slots costs about as much as a node. */
+static bool is_long(const struct hs_topo *t)
 {
-    size_t items_n = what == RENDER_SLOTS && t->is_fleet && t->slots_assigned == 0 ? 0 : t->nodes_n;
+    size_t items_n = t->nodes_n;
     for (uint32_t slot = 1; slot < HS_SLOTS && items_n <= HS_RENDER_INLINE_MAX; slot++)
         items_n += t->owner[slot] != t->owner[slot - 1];
     return items_n > HS_RENDER_INLINE_MAX;
@@ -186,7 +185,7 @@ static void reply(struct call *c, enum render what, listing_put *put)
     struct rendering **place = c->s->rendered = &c->s->reactor->rendered[what][form];
     c->s->rendered_form = what * RENDER_FORMS + (uint32_t)form;
     bool is_cached = is_current(*place, c->view->version);
-    if (!is_cached && is_long(c->view->topo, what)) {
+    if (!is_cached && is_long(c->view->topo)) {
         commands_list_later(c, put, FROM_NODES, send_rendered);
         return;
     }

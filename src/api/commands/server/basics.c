@@ -40,7 +40,9 @@ void commands_cmd_select(struct call *c)
     if (db < INT32_MIN || db > INT32_MAX)
         commands_error(c->s, "ERR value is out of range, value must between %d and %d", INT32_MIN,
                        INT32_MAX);
-    else if (db != 0)
+    else if (db < 0 && c->view->topo->is_fleet)
+        commands_error(c->s, "ERR DB index is out of range");
+    else if (db != 0 && !c->view->topo->is_fleet) /* channels ignore the database */
         commands_error(c->s, "ERR SELECT is not allowed in cluster mode");
     else
         commands_ok(c);

@@ -48,7 +48,10 @@ static size_t put_directives(struct call *c, struct hs_resp_sink *out)
             continue;
         n++;
         hs_resp_bulk(out, shown.p, shown.n);
-        hs_resp_bulk(out, value, hs_conf_get(&c->view->conf, i, value, sizeof(value)));
+        if (c->view->topo->is_fleet && strcmp(hs_conf_name(i), "cluster-enabled") == 0)
+            hs_resp_bulk_str(out, "no");
+        else
+            hs_resp_bulk(out, value, hs_conf_get(&c->view->conf, i, value, sizeof(value)));
     }
     for (uint32_t i = 0; (name = hs_conf_fixed(i, &fixed)) != NULL; i++) {
         struct hs_arg shown = shown_as(c, name, HS_NIL);
@@ -56,7 +59,9 @@ static size_t put_directives(struct call *c, struct hs_resp_sink *out)
             continue;
         n++;
         hs_resp_bulk(out, shown.p, shown.n);
-        hs_resp_bulk_str(out, fixed);
+        /* StackExchange.Redis selects no database beyond this number. */
+        bool has_any = c->view->topo->is_fleet && strcmp(name, "databases") == 0;
+        hs_resp_bulk_str(out, has_any ? "16" : fixed);
     }
     return n;
 }

@@ -36,8 +36,9 @@ static void section_server(struct hs_buffer *out, struct call *c)
     struct utsname os = {0};
     uname(&os);
     put_text(out, "redis_version", HS_COMMANDS_REDIS_VERSION);
-    hs_buffer_puts(out, "redis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_id:0\r\n"
-                        "redis_mode:cluster\r\nserver_name:hearsay\r\n");
+    hs_buffer_puts(out, "redis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_id:0\r\n");
+    put_text(out, "redis_mode", hs_commands_mode(v->topo));
+    put_text(out, "server_name", "hearsay");
     put_text(out, "hearsay_version", HS_VERSION);
     hs_buffer_printf(out, "os:%s %s %s\r\n", os.sysname, os.release, os.machine);
     put_number(out, "arch_bits", sizeof(void *) * 8);
@@ -170,8 +171,7 @@ static void section_errorstats(struct hs_buffer *out, struct call *c)
 
 static void section_cluster(struct hs_buffer *out, struct call *c)
 {
-    (void)c;
-    hs_buffer_puts(out, "cluster_enabled:1\r\n");
+    put_number(out, "cluster_enabled", !c->view->topo->is_fleet);
 }
 
 static void put_prefixed(struct hs_buffer *out, const char *prefix, const char *name, uint64_t n)

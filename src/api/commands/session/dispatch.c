@@ -161,7 +161,9 @@ static void carry_out(struct call *c)
     int64_t began_ns = hs_clock_ns();
     if (c->s->recent_counts != NULL)
         commands_counts_review(c);
-    if ((c->cmd->flags & ALL_KEYS) == 0 || !commands_refuse_beside_data(c))
+    if (c->view->topo->is_fleet && commands_refuse_in_fleet(c))
+        c->rejected = true;
+    else if ((c->cmd->flags & ALL_KEYS) == 0 || !commands_refuse_beside_data(c))
         c->cmd->run(c);
     if (c->rejected) {
         commands_cmdstats_rejected(c);

@@ -222,7 +222,7 @@ static const struct commands_cmd table[] = {
     CMD_SUBS("script", -2, 0, "scripting", "2.6.0",
              "Accepted for clients that load scripts everywhere: none are kept", NULL,
              commands_script_subs),
-    CMD("select", 2, FAST | LOADING | STALE, "connection", "1.0.0", "Database 0, the only one",
+    CMD("select", 2, FAST | LOADING | STALE, "connection", "1.0.0", "Database 0, or any in a fleet",
         commands_cmd_select),
     CMD("shutdown", -1, ADMIN | NOSCRIPT | LOADING | STALE | NOMULTI, "server", "1.0.0",
         "Stops the server", commands_cmd_shutdown),

@@ -76,10 +76,10 @@ static bool is_replica(const struct hs_topo *t)
 void metrics_put_instance(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now)
 {
-    hs_buffer_printf(
-        t, "%s{redis_mode=\"cluster\",redis_version=\"%s\",role=\"%s\",tcp_port=\"%u\"} 1\n",
-        row->name, HS_COMMANDS_REDIS_VERSION, is_replica(now->view->topo) ? "slave" : "master",
-        now->view->conf.port);
+    hs_buffer_printf(t,
+                     "%s{redis_mode=\"%s\",redis_version=\"%s\",role=\"%s\",tcp_port=\"%u\"} 1\n",
+                     row->name, hs_commands_mode(now->view->topo), HS_COMMANDS_REDIS_VERSION,
+                     is_replica(now->view->topo) ? "slave" : "master", now->view->conf.port);
 }
 
 void metrics_put_node(struct hs_buffer *t, const struct metrics_row *row,
