@@ -96,7 +96,6 @@ struct hs_health_facts {
     int64_t certificate_early_s;      /* until this node's chains are valid; positive if not yet */
     int64_t certificate_left_s;       /* until the earliest expiry in this node's chains */
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
-    struct hs_topo_old_peer old_peer; /* of this node's own cluster */
     /* Each is NULL if the node does not have that role. */
     const struct hs_monitor_status *monitor;
     const struct hs_health_guards *guards;

@@ -252,7 +252,6 @@ struct hs_topo {
     struct hs_topo_second second[HS_TOPO_SECOND_MAX];
     uint32_t second_n;
     struct hs_topo_clock odd_clock;
-    struct hs_topo_old_peer old_peer;
     bool client_ips;                 /* some node has a client_ipv4 or _ipv6 */
     int64_t taken_ms;                /* Unix ms */
     const char *kept_vars;           /* unknown fields of the vars line, or NULL */

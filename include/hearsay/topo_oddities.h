@@ -27,11 +27,4 @@ struct hs_topo_clock {
     int64_t ahead_s;   /* negative if the node's clock is behind */
 };
 
-/* A peer whose release of hearsayd is older than the oldest supported one. */
-struct hs_topo_old_peer {
-    char ip[HS_IP_LEN]; /* "" if no such peer is known */
-    uint16_t port;
-    bool is_refused;
-};
-
 #endif

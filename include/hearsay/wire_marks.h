@@ -22,10 +22,6 @@ _Static_assert(sizeof(struct hs_marks) == 8, "every heartbeat returns it often, 
 /* Reads the marks of a full header, folded or not. A checksum is not mistaken for marks. */
 struct hs_marks hs_wire_marks(const uint8_t *header);
 
-/* Whether a heartbeat of a member lacks HS_OFF_READS_FOLDED or HS_OFF_READS_ASKS, which every
- * supported release sets. Never true for Redis or Valkey. */
-bool hs_wire_is_too_old(const uint8_t *header);
-
 /* Folds the marks of a header without a cluster name, and clears bytes 2216 to 2223. Drops the tags
  * stamp, and limits HS_OFF_MEMBER_MS to 24 bits. */
 void hs_wire_fold_marks(uint8_t *header);

@@ -76,7 +76,7 @@ class Fleet(BenchCase):
         until(lambda: node.info("known_nodes") > 200)
         result = node.call("HEARSAY", "ASK", "news", "x")
         self.assertEqual(result[result.index("confirmed") + 1], 201)
-        self.assertNotRegex(str(node.call("HEARSAY", "STATUS")), "peer-too-old|clock-differs")
+        self.assertNotRegex(str(node.call("HEARSAY", "STATUS")), "clock-differs")
 
     def test_the_last_comparison_waits_while_members_are_reaped(self):
         node = self.node(HEARSAYD, "--fleet", "test", "--dns-port", "{next}", is_local=True)

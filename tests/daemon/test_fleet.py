@@ -109,21 +109,6 @@ class Fleet(FleetCase):
         node = self.node(*FLEET).start()
         self.assertEqual({node.call("PUBLISH", "news", "x" * 500000) for _ in range(20)}, {0})
 
-    def test_a_peer_that_is_too_old_is_refused_and_named(self):
-        node = self.node().start()
-        ping = bytearray(bus.Frame(bus.PING, bus.new_id(), port=7000, cport=17000).build())
-        with socket.create_connection(("127.0.0.1", node.port + 10000)) as link:
-            ping[2223] = 1  # a mark of hearsayd, without the byte 2216
-            link.sendall(ping)
-            self.wait(lambda: re.search(r"127\.0\.0\.1, port 7000, .* refuses it.* 1\.10\.0 first",
-                                        ctl(node, "status").stdout))
-            self.assertIn("core_too_old:1", node.call("INFO", "hearsay"))
-            self.assertRaises(BlockingIOError, link.recv, 1, socket.MSG_DONTWAIT)
-            ping[2216] = 1
-            link.sendall(ping)
-            self.assertEqual(link.recv(4), b"RCmb")
-            self.wait(lambda: "1.10.0" not in ctl(node, "status").stdout)
-
     def test_only_fleet_members_are_admitted(self):
         member = self.node(*FLEET, "--cluster-admit-unnamed", "yes").start()
         for args in (), ("--cluster-name", "prod"):

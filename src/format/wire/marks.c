@@ -44,24 +44,6 @@ struct hs_marks hs_wire_marks(const uint8_t *header)
                              .is_hearsay = true};
 }
 
-/* Unlike has_unfolded_marks(), this test needs more than eight bytes that could be a checksum. */
-static bool has_proven_marks(const uint8_t *header)
-{
-    return has_unfolded_marks(header) &&
-           (hs_get32(header + HS_OFF_CLUSTER_NAME) != 0 || hs_get64(header + HS_OFF_MEMBERS) != 0 ||
-            hs_get32(header + HS_OFF_MEMBER_MS) != 0 || hs_get32(header + HS_OFF_TAGS_STAMP) == 0);
-}
-
-bool hs_wire_is_too_old(const uint8_t *header)
-{
-    bool has_streams = (hs_wire_marks(header).abilities & HS_ABLE_STREAMS) != 0;
-
-    if (is_folded(header))
-        return has_streams && (header[HS_OFF_FOLDED] & FOLDED_READS_ASKS) == 0;
-    return (header[HS_OFF_READS_FOLDED] == 0 || (has_streams && header[HS_OFF_READS_ASKS] == 0)) &&
-           has_proven_marks(header);
-}
-
 void hs_wire_fold_marks(uint8_t *header)
 {
     if (hs_get32(header + HS_OFF_MEMBER_MS) > FOLDED_MEMBER_MS_MAX)

@@ -1,4 +1,4 @@
-/* cluster_name.c - admits or refuses a peer by its cluster name, its kind and its release.
+/* cluster_name.c - admits or refuses a peer by its cluster name and its kind.
  *
  * Every connection starts with a PING or a MEET, and each such header carries the cluster's name.
  * A named node reads nothing else on a link, and sends no gossip, until a header has passed.
@@ -47,8 +47,6 @@ static enum admission judge_header(struct hs_core *c, const struct link *link,
 {
     if (!is_of_our_cluster(c, m))
         return REFUSED_NAME;
-    if (hs_wire_is_too_old(m->view->frame) && !hs_wire_id_is_anonymous(m->sender))
-        return REFUSED_RELEASE;
     if (!is_fleet(c) && is_operators_meet(c, link, m)) {
         core_blacklist_lift(c, m->sender);
         core_meeting_begin(c, m->sender);
@@ -78,7 +76,5 @@ enum admission core_name_admits(struct hs_core *c, struct link *link, const stru
     link->process = hs_get32(m->view->frame + HS_OFF_PROCESS);
     link->is_admitted = admission == ADMITTED;
     c->counters[COUNT_other_cluster] += admission == REFUSED_NAME || admission == REFUSED_KIND;
-    c->counters[COUNT_too_old] += admission == REFUSED_RELEASE;
-    core_old_peer_note(c, link, m, admission == REFUSED_RELEASE);
     return admission;
 }

@@ -9,7 +9,7 @@
 #include "cluster/calls.h"
 #include "fleet/fleet_calls.h"
 
-enum admission { ADMITTED, REFUSED_NAME, REFUSED_KIND, REFUSED_RELEASE, REFUSED_QUIETLY };
+enum admission { ADMITTED, REFUSED_NAME, REFUSED_KIND, REFUSED_QUIETLY };
 
 /* above.c */
 const struct above *core_above(enum core_mode mode);
@@ -50,11 +50,6 @@ bool core_carve(struct hs_core *c, const struct hs_core_opts *o);
 void core_dial_connected(struct hs_core *c, uint16_t ix);
 void core_dial_linked(struct hs_core *c, struct hs_link link, uint16_t ix);
 void core_dial_ended(struct hs_core *c, const struct hs_ev_dial_failed *failure);
-
-/* old_peers.c */
-void core_old_peer_note(struct hs_core *c, const struct link *link, const struct message *m,
-                        bool is_too_old);
-void core_old_peer_show(const struct hs_core *c, hs_mono now, struct hs_topo_old_peer *out);
 
 /* recv.c */
 void core_recv(struct hs_core *c, const struct hs_event *ev);

@@ -83,7 +83,6 @@
     X(saves) \
     X(saves_sync) \
     X(other_cluster) \
-    X(too_old) \
     X(reaped) \
     X(reaped_early) \
     X(contacts_full) \

@@ -41,13 +41,6 @@ struct stranger {
     uint64_t frames_n;
 };
 
-/* The last peer that was refused for its release (old_peers.c). */
-struct old_peer {
-    int64_t until; /* mono ms */
-    uint16_t port;
-    char ip[HS_IP_LEN];
-};
-
 /* The address of a handshake that timed out (handshake.c). */
 struct failed_handshake {
     char ip[HS_IP_LEN];

@@ -129,7 +129,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
         core_fleet_attempt_failed(c, link->node, HS_DIAL_REFUSED);
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
-    else if (link->outbound && admission != REFUSED_RELEASE) /* an upgrade keeps the address */
+    else if (link->outbound)
         wrong_id(c, link->node, m);
     else if (admission == REFUSED_NAME && m->type != HS_MSG_PONG &&
              (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != 0 ||

@@ -157,7 +157,6 @@ struct hs_core {
     char local_ips[LOCAL_IPS_MAX][HS_IP_LEN];
     struct hs_histogram histograms[HS_CORE_HISTOGRAMS];
     struct stranger strangers[HS_TOPO_FOREIGN_MAX];
-    struct old_peer refused_peer;
     struct second_address second_addresses[HS_TOPO_SECOND_MAX];
     struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */
     struct slots slots;

@@ -275,7 +275,6 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->has_list = t->has_list && !t->is_table_full;
     show_strangers(c, t);
     core_mesh_show_clock(c, place, t);
-    core_old_peer_show(c, now.mono, &t->old_peer);
     show_second_addresses(c, place, t);
     memcpy(t->sent, c->sent, sizeof(t->sent));
     memcpy(t->received, c->received, sizeof(t->received));

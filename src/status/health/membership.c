@@ -40,12 +40,7 @@ static const char *remedy_for_joining(const struct assessment *a, const char *ot
 static void add_join_error(struct assessment *a, const char *error)
 {
     const char *remedy = remedy_for_joining(a, "");
-    const struct hs_topo_old_peer *old = &a->facts->old_peer;
-    if (old->is_refused) /* the join's own error would blame the seed's table or this node's port */
-        health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Upgrade that node to 1.10.0 first",
-                         "this node cannot join, and refuses the release at %s, port %u", old->ip,
-                         old->port);
-    else if (a->topo->was_admitted)
+    if (a->topo->was_admitted)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL,
                          "Check the network of this host. The node rejoins by itself",
                          "this member has lost contact with all other members: %s", error);
@@ -137,15 +132,6 @@ static void judge_contact(struct assessment *a)
                    ADDRESS(a->facts->excluded));
 }
 
-static void judge_old_peer(struct assessment *a)
-{
-    const struct hs_topo_old_peer *p = &a->facts->old_peer;
-    if (p->ip[0] != '\0')
-        health_add(a, HS_HEALTH_PEER_TOO_OLD, NULL,
-                   "the hearsayd at %s, port %u, runs a release before 1.10.0%s", p->ip, p->port,
-                   p->is_refused ? ", so this node refuses it" : "");
-}
-
 /* A member has no link while all its peers restart. */
 static bool awaits_peer(const struct hs_topo *t)
 {
@@ -167,7 +153,6 @@ void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
     const char *error = a->facts->join_error;
-    judge_old_peer(a);
     if (t->is_monitored || a->report->scope == HS_HEALTH_HOST)
         return;
     judge_address(a);

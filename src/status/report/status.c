@@ -59,7 +59,6 @@ static void add_process(struct hs_status_report *h, const struct hs_published *o
     f->save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0;
     f->save_file = c->cluster_config_file;
     f->excluded = report_excluded_member(own);
-    f->old_peer = own->topo->old_peer;
     f->save_errno = own->save_errno;
     f->save_error = own->save_error[0] != '\0' ? own->save_error : NULL;
 }

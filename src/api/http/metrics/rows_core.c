@@ -91,8 +91,6 @@ static const struct metrics_row rows[] = {
                "Changes of this member's tags and instances that exceeded fleet-change-rate."),
     COUNTER_OF(CORE, "hearsay_core_other_cluster_total", "", "", "other_cluster", 0,
                "Heartbeats that were refused for their cluster name."),
-    COUNTER_OF(CORE, "hearsay_core_too_old_total", "", "", "too_old", 0,
-               "Heartbeats that were refused because the sender's release of hearsayd is too old."),
     COUNTER_OF(CORE, "hearsay_core_reaped_total", "", "", "reaped", 0,
                "Fleet members that this node has reaped."),
     COUNTER_OF(CORE, "hearsay_core_reaped_early_total", "", "", "reaped_early", 0,

@@ -107,7 +107,6 @@ struct neighbour {
     uint64_t receipt_version; /* of this node's record, which the next reply confirms; or 0 */
     uint32_t owed_n;          /* members with pending updates */
     struct peer_clock {
-        bool is_missing;   /* in the last frame, so the peer's release is too old */
         int32_t ahead_s;   /* of this node's clock, in the neighbour's last frame */
         int64_t since, at; /* mono ms of the first and the last frame with about that difference */
     } clock;

@@ -21,9 +21,6 @@ void core_mesh_note_clock(const struct hs_core *c, struct neighbour *n, const ui
     uint32_t wall_s = hs_wire_mesh_wall_s(frame);
     int32_t ahead_s = (int32_t)(wall_s - (uint32_t)(c->now.wall.ms / 1000));
 
-    n->clock.is_missing = wall_s == 0;
-    if (n->clock.is_missing)
-        return;
     if (n->clock.since == 0 || distance(ahead_s, n->clock.ahead_s) > JITTER_S)
         n->clock = (struct peer_clock){.ahead_s = ahead_s, .since = c->now.mono.ms};
     n->clock.at = c->now.mono.ms;
