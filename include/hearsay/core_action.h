@@ -24,6 +24,7 @@ enum hs_action_type {
     HS_ACT_MISSED,
     HS_ACT_OWN_GAP, /* this fleet member has lost messages that others got; precedes later ones */
     HS_ACT_LEFT,    /* this node has finished its leave, or has announced its restart */
+    HS_ACT_RENEW_NONCE, /* this clone has a new ID, and must no longer take its twin for itself */
     HS_ACT_NOTE,
 };
 
@@ -173,6 +174,7 @@ struct hs_action {
         uint32_t store_off; /* where in hs_core_runs() the caller must copy the event's frame */
         uint32_t ask_peer;  /* the sender's index among the peers */
         struct hs_act_missed missed;
+        struct hs_node_id new_id; /* HS_ACT_RENEW_NONCE */
         struct hs_act_note note;
     };
 };

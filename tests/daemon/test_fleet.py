@@ -2,7 +2,6 @@
 # test: group=waiting load=35 jobs=quick,asan,tsan-nightly
 """The life cycle of fleet members, with real processes."""
 import os
-import re
 import shutil
 import signal
 import socket
@@ -11,7 +10,6 @@ import time
 import lib
 from lib.daemon import HEARSAYD, free_port, run
 from lib.fleet_case import FleetCase, counter, ctl, events, join, members, my_id, states
-from lib.interop import bus
 
 FLEET = ("--fleet", "prod")
 HIGH_PORT = 61999  # above the kernel's ports for connections, and without the usual bus port

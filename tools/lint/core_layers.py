@@ -10,12 +10,15 @@ CORE = pathlib.PurePath("src/gossip/core")
 # The layers that each layer may call and include, besides itself.
 BELOW: dict[str, set[str]] = {
     "table": set(), "load": {"table"}, "overlay": {"table", "load"},
-    "cluster": {"table", "load", "overlay"}, "fleet": {"table", "load", "overlay"}}
+    "common": {"table", "load", "overlay"},
+    "cluster": {"table", "load", "overlay", "common"},
+    "fleet": {"table", "load", "overlay", "common"}}
 # Words that the code of a layer may not contain, because they name another layer's state.
 FOREIGN = {
     "overlay": re.compile(r"\w*(voter|slot|fleet)\w*", re.IGNORECASE),
+    "common": re.compile(r"\w*(voter|fleet)\w*", re.IGNORECASE),
     "cluster": re.compile(r"->fleet\b"),
-    "fleet": re.compile(r"->(slots|vote|election|reports)\b"),
+    "fleet": re.compile(r"->(slots|vote|election|reports)\b|\bis_slotless\b"),
 }
 DEFINITION = re.compile(r"^(?!static\s)\w[\w\s*]*?\b(\w+)\([^;{}]*\)\n\{", re.MULTILINE)
 INCLUDE = re.compile(r'#\s*include\s*"(?:(\w+)/[^"]*|core_int\.h)"')

@@ -6,20 +6,6 @@ struct counts {
         assigned, stock;
 };
 
-/* Whether a timer, run_pass() or a pending connection attempt will revisit the node. Otherwise its
- * failure would go unnoticed. */
-static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
-{
-    uint8_t to = cold_of(c, ix)->link_state;
-    bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
-
-    if (ix == SELF || is_overlay(c, ix) || is_join_attempt(c, ix) ||
-        has_flag(c, ix, HS_NODE_NOADDR) || c->wheel.places[ix].slot != NIL16)
-        return true;
-    return !has_flag(c, ix, HS_NODE_HANDSHAKE) &&
-           ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (is_dialling(c, ix) && down));
-}
-
 static void check_node(const struct hs_core *c, uint16_t ix, struct counts *t)
 {
     const struct hot *h = &c->hot[ix];
@@ -46,7 +32,6 @@ static void check_node(const struct hs_core *c, uint16_t ix, struct counts *t)
         HS_ASSERT(c->links[n->inbound.ix].up && c->links[n->inbound.ix].gen == n->inbound.gen);
         HS_ASSERT(c->links[n->inbound.ix].node == ix && !c->links[n->inbound.ix].outbound);
     }
-    HS_ASSERT(will_be_looked_at(c, ix));
     t->nodes++;
     t->voters += is_voter(c, ix);
     t->voters_down += is_voter(c, ix) && has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
@@ -171,13 +156,11 @@ void hs_core_check(const struct hs_core *c)
     check_cache(c);
     check_members(c);
     core_details_check(c);
-    core_reports_check(c);
     core_table_check(c);
     check_slots(c);
     check_replicas(c);
     core_mesh_check(c);
-    if (is_fleet(c))
-        core_fleet_check(c);
+    c->protocol->check(c);
 }
 
 /* Excludes n bytes at p from the comparison, by copying them from the core into `copy`. */

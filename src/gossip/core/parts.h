@@ -350,6 +350,7 @@ struct saves {
         uint16_t master, flags;
     } own;
     uint32_t members_n; /* member count at the last save that could not be deferred */
+    uint32_t members_enough; /* a restart gains nothing from more members in the file */
     uint32_t saveconfigs_n;
     struct saveconfig saveconfigs[SAVECONFIGS_MAX];
 };
@@ -365,7 +366,7 @@ struct announcement {
     uint32_t padding;      /* see hs_core_check_same() */
 };
 
-/* The DEBUG filter for incoming frames (recv.c). */
+/* The DEBUG filter for incoming frames (common/frames.c). */
 struct drop {
     int64_t type; /* -1 none, -2 all */
     bool closes_link;

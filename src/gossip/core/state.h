@@ -64,7 +64,8 @@ struct hs_core {
     /* The fields up to `ext` are used by most steps, and hs_core_expect() prefetches them. */
     struct hs_core_opts opts;
     struct hs_prng prng;
-    const struct above *above; /* table.h */
+    const struct protocol *protocol; /* common.h */
+    const struct above *above;       /* table.h */
 
     /* The current step. */
     struct hs_now now;

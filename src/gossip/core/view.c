@@ -135,19 +135,10 @@ void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node 
     n->mesh = !is_overlay(c, ix)         ? HS_TOPO_FULL_MESH
               : has_standing_link(c, ix) ? HS_TOPO_NEIGHBOUR
                                          : HS_TOPO_INDIRECT;
-    if (!is_fleet(c))
-        n->is_kept = false; /* core_list_show() sets it */
     n->has_rtt = cold->has_rtt;
     n->rtt_ms = cold->rtt_ms;
     n->rtt_min_ms = cold->rtt_min_ms;
     n->rtt_smooth_8 = cold->rtt_smooth;
-}
-
-static bool is_doubted(const struct hs_core *c, uint32_t ix)
-{
-    return is_slotless(c) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           (cold_of(c, ix)->standing != STANDING_HEARD ||
-            (is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL));
 }
 
 void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place, struct hs_topo *t)
@@ -175,14 +166,27 @@ void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
         .fail_ms = wall_of(c, past->fail_at),
         .split_with = split == 0 ? 0 : (uint16_t)(place[split - 1] + 1),
         .split_slot = past->split_slot,
-        .has_left = ix == SELF ? core_fleet_shows_itself_left(c)
-                               : past->has_left && has_flag(c, ix, HS_NODE_FAIL),
-        .is_doubted = is_doubted(c, ix),
     };
-    if (core_fleet_covers(c, ix) || (ix == SELF && is_fleet(c)))
-        core_fleet_show_member(c, (uint16_t)ix, n);
+    c->protocol->show_node(c, (uint16_t)ix, n);
     memcpy(n->ip, address.ip, HS_IP_LEN);
     show_names(c, ix, t, n);
+}
+
+void core_show_reports(const struct hs_core *c, uint16_t ix, const uint16_t *place,
+                       struct hs_topo_node *n, uint32_t *looks)
+{
+    n->accusers_n = 0;
+    c->protocol->show_reports(c, ix, n, looks);
+    for (uint32_t k = 0; k < n->accusers_n; k++)
+        n->accusers[k].node = place[n->accusers[k].node];
+}
+
+uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *suspect,
+                          struct hs_now now, struct hs_accuser *out, uint32_t max)
+{
+    uint16_t ix = core_index_find(c, suspect->hex);
+
+    return ix == NIL16 ? 0 : c->protocol->accusers(c, ix, now, out, max);
 }
 
 static void show_open_slots(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
@@ -267,10 +271,7 @@ static void count_slots(const struct hs_core *c, struct hs_topo *t)
 void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t *place,
                       struct hs_topo *t)
 {
-    if (is_fleet(c))
-        core_fleet_show(c, t);
-    else
-        core_list_show(c, now.mono.ms, place, t);
+    c->protocol->show_totals(c, now, place, t);
     t->is_table_full = c->list.cut_until != 0;
     t->has_list = t->has_list && !t->is_table_full;
     show_strangers(c, t);
@@ -290,15 +291,8 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->size = c->state.size;
     if (c->slots.assigned_n == 0)
         t->slots_assigned = t->slots_ok = t->slots_pfail = t->slots_fail = 0;
-    if (!is_fleet(c))
-        core_slotless_show(c, t);
-    t->is_fleet = is_fleet(c);
     t->life = c->own.life;
     t->tag_layers = c->own.tag_layers;
-    t->is_rejected = c->fleet.is_rejected;
-    t->was_removed = c->fleet.was_removed;
-    t->was_admitted = c->fleet.joined_at != 0 && !t->was_removed;
-    t->clones_n = c->fleet.clones_n;
 }
 
 /* Limits the report stamps examined per snapshot, to bound the work during a mass failure. */
@@ -340,7 +334,7 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
 
 void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t)
 {
-    if (!is_fleet(c)) {
+    if (c->protocol->show_contacts == NULL) {
         hs_core_topology(c, now, t);
         return;
     }
@@ -349,7 +343,7 @@ void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct h
     core_show_node(c, SELF, (const uint16_t[]){0}, t);
     t->tag_layers = c->own.tag_layers;
     t->nodes_n = 1;
-    core_contacts_show(c, t);
+    c->protocol->show_contacts(c, t);
     t->last_stream = core_tree_open_stream(c);
     hs_core_epochs(c, &t->current_epoch, &t->last_vote_epoch);
 }

@@ -12,7 +12,7 @@ enum { MARK_LISTED = 1, MARK_ACCUSER = 2 }; /* in the topology's `changed`; name
 
 bool hs_core_has_places(const struct hs_core *c)
 {
-    return is_fleet(c);
+    return c->protocol->has_places;
 }
 
 /* Returns the place whose node has changed. After a removal, the place v->n is vacant too. */

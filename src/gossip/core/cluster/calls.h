@@ -5,6 +5,11 @@
 #include "cluster/membership/membership.h"
 
 /* cluster/ */
+extern const struct above cluster_above;
+extern const struct protocol cluster_protocol;
+void cluster_command(struct hs_core *c, const struct hs_cmd *cmd);
+void cluster_recv(struct hs_core *c, const struct hs_event *ev);
+void cluster_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 bool core_is_cut_off(const struct hs_core *c);
 bool core_was_absent(const struct hs_core *c);
 bool core_is_starting(const struct hs_core *c);
@@ -168,7 +173,6 @@ void core_ping_with_marks(struct hs_core *c, uint16_t ix);
 void core_ping_on(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_discover_members(struct hs_core *c);
 bool core_can_ping_node(const struct hs_core *c, uint16_t ix);
-void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, uint64_t ttl_s);
 void core_ext_read(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m);
 void core_wrong_id(struct hs_core *c, uint16_t node);
@@ -191,8 +195,6 @@ void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_address_lost(struct hs_core *c, uint16_t ix); /* another ID answers at ix's address */
 void core_address_forget(struct hs_core *c, uint16_t ix);
-void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a);
-void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a);
 void core_addresses(struct hs_core *c); /* expires second addresses; runs every tick */
 void core_announce(struct hs_core *c, bool is_urgent);
 void core_announce_unsaved(struct hs_core *c);
@@ -202,6 +204,9 @@ int64_t core_announce_at(const struct hs_core *c);
 void core_dial_securing(struct hs_core *c, uint16_t ix);
 void core_dial_failed(struct hs_core *c, const struct hs_ev_dial_failed *failure);
 void core_dial_succeeded(struct hs_core *c, struct hs_link l, uint16_t ix);
+enum admission cluster_judge_header(struct hs_core *c, const struct link *link,
+                                    const struct message *m);
+void cluster_keep_out(struct hs_core *c, bool stays_out);
 bool core_invitation_accept(struct hs_core *c, const struct message *m);
 void core_read_life(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_meeting_begin(struct hs_core *c, const uint8_t *partner);
@@ -222,7 +227,6 @@ void core_unchain(struct hs_core *c);
 void core_become_master(struct hs_core *c);
 
 /* cluster/mesh/ */
-void core_mesh_read_life(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life);
 void core_mesh_entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status was);
 void core_mesh_member_removed(struct hs_core *c, uint16_t ix);
 void core_mesh_link_lost(struct hs_core *c, uint16_t ix);
@@ -242,8 +246,6 @@ void core_send_vote(struct hs_core *c, uint16_t to, uint64_t epoch);
 void core_send_auth_request(struct hs_core *c, uint64_t epoch, bool forced, uint16_t to);
 void core_send_mfstart(struct hs_core *c, uint16_t to);
 bool core_can_ping(const struct hs_core *c);
-struct message core_read_header(const struct hs_view *v);
-uint64_t core_read_epoch(const uint8_t *p);
 void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
 
 /* cluster/pubsub/ */

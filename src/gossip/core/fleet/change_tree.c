@@ -104,7 +104,7 @@ void fleet_review_change_tree(struct hs_core *c)
 
 void core_fleet_read_place(struct hs_core *c, struct neighbour *n, const struct hs_item *item)
 {
-    if (n == NULL || !is_fleet(c))
+    if (n == NULL)
         return;
     n->knows_places = true;
     n->heard.depth = (uint8_t)(item->number > DEPTH_MAX ? DEPTH_MAX : item->number);

@@ -45,6 +45,7 @@ static void take_new_id(struct hs_core *c)
     core_want_sync(c);
     c->saves.members_n = 0; /* the new ID is saved at once */
     c->fleet.clones_n++;
+    core_act(c, HS_ACT_RENEW_NONCE)->new_id = id;
     core_note_id(c, HS_NOTE_CLONED, id.hex, HS_NIL, 0);
 }
 
@@ -57,7 +58,6 @@ void core_fleet_leave(struct hs_core *c, bool is_stopping)
 {
     struct fleet *f = &c->fleet;
 
-    HS_ASSERT(is_fleet(c));
     if (!hs_core_is_leaving(c)) {
         f->released_at = c->now.mono.ms + DRAIN_MS;
         f->stops_in_service = is_stopping && !core_is_departing(c);
@@ -206,7 +206,7 @@ static void show_receipt(const struct hs_core *c, struct hs_topo *t)
 {
     bool has_left = c->own.life == HS_LIFE_LEFT;
     bool is_done =
-        has_left ? c->fleet.is_leave_confirmed : is_last_member(c) && hs_core_knows_audience(c);
+        has_left ? c->fleet.is_leave_confirmed : is_last_member(c) && fleet_knows_audience(c);
 
     t->record_version = c->mesh.entries[SELF].version + (has_left || c->mesh.is_own_due);
     t->confirmed_version = is_done ? t->record_version : c->mesh.confirmed_version;
@@ -217,7 +217,12 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
 {
     const struct fleet *f = &c->fleet;
 
+    t->is_fleet = true;
     t->standing = f->standing;
+    t->is_rejected = f->is_rejected;
+    t->was_removed = f->was_removed;
+    t->was_admitted = f->joined_at != 0 && !f->was_removed;
+    t->clones_n = f->clones_n;
     t->contact_ms = wall_of(c, f->contact_at);
     t->has_list = core_list_is_complete(c);
     show_receipt(c, t);

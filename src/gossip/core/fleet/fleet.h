@@ -84,7 +84,8 @@ struct own_health {
     int64_t troubles_at[HS_TOPO_TROUBLES], stalls_at[2];
 };
 
-enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT };
+/* The first two belong to a round over the seeds (join.c). */
+enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT, TARGET_MEET };
 
 /* A connection to an address whose member is not known yet (attempts.c). */
 struct attempt {
@@ -93,6 +94,7 @@ struct attempt {
     struct hs_seed target;
     struct hs_node_id peer; /* zeros until the peer has answered */
     int64_t started_at;
+    bool is_repeated; /* the placeholder waits for its next dial */
 };
 
 struct join {
@@ -187,7 +189,7 @@ struct zone_link {
     uint8_t unlinked_n;   /* beats in a row in which one of those members had no link */
 };
 
-/* A CLUSTER RESET that waits for the member's leave (reset.c). */
+/* A CLUSTER RESET that waits for the member's leave (commands.c). */
 struct waiting_reset {
     struct hs_cmd_reset cmd;
     uint64_t token;

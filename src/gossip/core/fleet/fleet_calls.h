@@ -1,10 +1,12 @@
-/* fleet_calls.h - the functions of the fleet part. Those named core_* are for the core's top. */
+/* fleet_calls.h - the functions of the fleet part. */
 #ifndef HEARSAY_CORE_FLEET_CALLS_H
 #define HEARSAY_CORE_FLEET_CALLS_H
 
 #include "fleet/life/life_calls.h"
 #include "fleet/life/lifecycle.h"
-#include "overlay/overlay.h"
+#include "common/common.h"
+
+#include <hearsay/core_checkpoint.h>
 
 enum score_change {
     SCORE_ANSWERED_BY_ALL = -3, /* the only trusted member stands in for three links */
@@ -14,22 +16,17 @@ enum score_change {
     SCORE_FAILED = 8
 };
 
-static inline bool is_fleet(const struct hs_core *c)
-{
-    return core_mode(c) == MODE_FLEET;
-}
-
-/* Whether the fleet part keeps the member's links and state. */
+/* Whether the node has a record. This node and the placeholders of attempts have none. */
 static inline bool core_fleet_covers(const struct hs_core *c, uint32_t ix)
 {
-    return is_fleet(c) && c->fleet.members[ix].state != MEMBER_UNKNOWN;
+    return c->fleet.members[ix].state != MEMBER_UNKNOWN;
 }
 
 /* Such a member's down time is never backdated, because other nodes take its grace from that time.
  */
 static inline bool core_fleet_awaits_restart(const struct hs_core *c, uint32_t ix)
 {
-    return is_fleet(c) && c->fleet.members[ix].state == MEMBER_RESTARTING;
+    return c->fleet.members[ix].state == MEMBER_RESTARTING;
 }
 
 /* Whether the member runs, and no node is known to suspect it. */
@@ -171,7 +168,7 @@ static inline bool fleet_awaits_release(const struct hs_core *c)
 /* A stopping process keeps itself in its own answers, or local clients would get short answers. */
 static inline bool core_fleet_shows_itself_left(const struct hs_core *c)
 {
-    return is_fleet(c) && core_is_departing(c) && !c->fleet.stops_in_service;
+    return core_is_departing(c) && !c->fleet.stops_in_service;
 }
 
 /* The earliest time at which the frame that is being read may have been sent. */
@@ -196,6 +193,17 @@ static inline bool core_table_is_nearly_full(const struct hs_core *c, uint32_t m
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;
 }
 
+/* above.c, step.c */
+extern const struct above fleet_above;
+extern const struct protocol fleet_protocol;
+
+/* checkpoint.c */
+bool fleet_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_actions *scratch);
+
+/* commands.c */
+void fleet_command(struct hs_core *c, const struct hs_cmd *cmd);
+void fleet_continue_reset(struct hs_core *c);
+
 /* fleet.c */
 void core_fleet_leave(struct hs_core *c, bool is_stopping);
 void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_grace);
@@ -209,6 +217,15 @@ void fleet_request_tests(struct hs_core *c, struct hs_link l,
                          const char *const ips[ADDRESS_TESTS_MAX]);
 void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                         const struct message *m, uint8_t marks);
+void fleet_answer_outsider(struct hs_core *c, struct hs_link l, const struct message *m);
+
+/* recv.c */
+void fleet_recv(struct hs_core *c, const struct hs_event *ev);
+
+/* recv_mesh.c */
+void fleet_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
+void fleet_read_saved_record(struct hs_core *c, struct hs_item *item);
+uint16_t fleet_recv_introduction(struct hs_core *c, const struct hs_event *ev);
 
 /* recv_fleet.c */
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
@@ -217,8 +234,6 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                            const struct message *m);
 void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame);
 struct hs_life_ext fleet_life_of(const struct hs_item *item);
-bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item);
-bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const struct hs_item *status);
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status);
 
 /* review.c */
@@ -332,6 +347,7 @@ void fleet_unwatch(struct hs_core *c, uint16_t ix);
 void fleet_linger(struct hs_core *c, uint16_t ix);
 void fleet_send_heartbeat(struct hs_core *c, uint16_t ix);
 void fleet_repeat_heartbeat(struct hs_core *c, uint16_t ix);
+void fleet_test_outbound_links(struct hs_core *c);
 void fleet_greet(struct hs_core *c, uint16_t ix);
 void core_fleet_answered(struct hs_core *c, uint16_t ix);
 void core_fleet_closing(struct hs_core *c, uint16_t ix);

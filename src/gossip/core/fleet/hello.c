@@ -94,3 +94,13 @@ void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     fleet_send_hello(c, l, HS_MSG_PONG, marks | (refers ? HS_FLEET_REFERRAL : 0),
                      is_unlisted ? HS_NAMED_UNLISTED : 0);
 }
+
+/* Tells `join`, or a node of another cluster, only who this member is. */
+void fleet_answer_outsider(struct hs_core *c, struct hs_link l, const struct message *m)
+{
+    uint8_t *p = begin(c, 0);
+
+    if (hs_wire_id_is_anonymous(m->sender))
+        p[HS_OFF_MODE] = HS_MODE_HEARSAY;
+    finish(c, l, p, HS_MSG_PONG, 0);
+}

@@ -78,7 +78,7 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     core_tree_read_header(c, link, frame);
     link->has_header = true;
     link->reads_mesh = true;
-    /* The PING with which a member probes a half-open link lacks the mark. */
+    /* In 2.0.0, CLUSTER MEET and the test of a half-open link lack the mark. */
     link->is_fleet_link |= (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
     read_addresses(c, link, sender, frame);
     if (m->type != HS_MSG_PONG)
@@ -162,32 +162,6 @@ struct hs_life_ext fleet_life_of(const struct hs_item *item)
     if (is_record_version(item->number))
         hs_wire_record_read(item->data, item->data_len, &fields);
     return fields.life;
-}
-
-/* Whether the item is of another cluster, which a member with no cluster name may relay. To a fleet
- * member, so is every node whose record has no reap time. */
-bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item)
-{
-    if (!is_fleet(c) && (c->conf.cluster_name == 0 || !c->conf.admits_unnamed))
-        return false;
-    struct hs_life_ext life = fleet_life_of(item);
-
-    return (life.cluster_name != 0 && life.cluster_name != c->conf.cluster_name) ||
-           (is_fleet(c) && item->number != 0 && life.reap_after_ms == 0);
-}
-
-/* Whether a relayed item may add an unknown member. */
-bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const struct hs_item *status)
-{
-    if (is_fleet(c) && item->number == 0)
-        return false;
-    if (c->conf.cluster_name == 0 || status == NULL)
-        return true;
-    uint32_t reap_after_ms = fleet_life_of(item).reap_after_ms;
-
-    return reap_after_ms == 0 ||
-           (life_admits_down(status->down_ms, reap_after_ms, c->conf.node_timeout_ms) &&
-            !core_table_is_nearly_full(c, c->members.n + 1));
 }
 
 /* Detects that a neighbour has acknowledged this node's leave, which it does by relaying the

@@ -52,6 +52,21 @@ void core_entry_doubt(struct hs_core *c, uint16_t ix)
         core_mesh_raise(c, ix, HS_MESH_SUSPECT);
 }
 
+/* Enters the overlay. The caller then writes this node's first record. */
+void core_overlay_start(struct hs_core *c, bool presumes_overlay)
+{
+    struct mesh *m = &c->mesh;
+
+    m->is_sparse = m->must_refute = m->is_review_due = true;
+    m->beat_at = c->now.mono.ms + hs_prng_below(&c->prng, (uint32_t)core_mesh_beat_ms(c));
+    for (uint32_t i = 0; i < c->members.n; i++) {
+        uint16_t ix = c->members.nodes[i];
+        core_entry_add(c, ix);
+        if (presumes_overlay && ix != SELF)
+            core_entry_set_overlay(c, ix, true);
+    }
+}
+
 /* Leaves the overlay. Call after all other members were removed. */
 void core_overlay_stop(struct hs_core *c)
 {

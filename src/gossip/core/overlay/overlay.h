@@ -148,6 +148,7 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on);
 void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version);
 void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
 void core_entry_doubt(struct hs_core *c, uint16_t ix);
+void core_overlay_start(struct hs_core *c, bool presumes_overlay);
 void core_overlay_stop(struct hs_core *c);
 
 /* mesh_time.c */

@@ -3,9 +3,9 @@
 #ifndef HEARSAY_CORE_TABLE_H
 #define HEARSAY_CORE_TABLE_H
 
-#include "table/mode.h"
+#include "state.h"
 
-/* The only way from the table and the overlay to the parts above them. above.c implements it. */
+/* The only way from the table and the overlay to the protocol, which implements it. */
 struct above {
     void (*member_added)(struct hs_core *c, uint16_t ix, uint32_t rank);
     void (*member_removed)(struct hs_core *c, uint16_t ix, uint32_t rank);
@@ -19,6 +19,9 @@ struct above {
     /* The longest backoff of routine flushes. */
     int64_t (*routine_max_ms)(const struct hs_core *c, int64_t usual_ms);
     bool (*batches_news)(const struct hs_core *c); /* see hs_core_news_at() */
+    /* This node's tags, services, keys or problems have changed. */
+    void (*own_changed)(struct hs_core *c, bool awaits_save);
+    void (*want_link)(struct hs_core *c, uint16_t ix, int64_t ms); /* to a living member */
     void (*mark_header)(const struct hs_core *c, uint8_t *header);
     uint32_t (*put_tally)(struct hs_core *c, uint16_t ix, enum tally_kind kind, bool lists_ids,
                           uint8_t *dst);
@@ -111,7 +114,7 @@ static inline bool core_is_departing(const struct hs_core *c)
 /* Whether the member's record has a reap time, after which every node removes a down member. */
 static inline bool core_expires(const struct hs_core *c, uint32_t ix)
 {
-    return c->conf.cluster_name != 0 && c->mesh.is_sparse && c->mesh.entries[ix].reap_after_ms != 0;
+    return c->mesh.is_sparse && c->mesh.entries[ix].reap_after_ms != 0;
 }
 
 /* A node that expires is often started from an image, which may contain its nodes.conf. */

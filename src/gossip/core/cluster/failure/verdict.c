@@ -48,7 +48,7 @@ static uint32_t collectors_of(const struct hs_core *c, uint16_t suspect,
  * arriving report triggers the quorum check. */
 static bool gossip_gathers_reports(const struct hs_core *c)
 {
-    return core_mode(c) == MODE_FULL_MESH && !is_slotless(c);
+    return !c->mesh.is_sparse && !core_digests(c) && !is_slotless(c);
 }
 
 /* Queues a PING to each direct collector; overlay members get the tally. False if the queue is

@@ -28,28 +28,6 @@ static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *
     core_want_save(c);
 }
 
-void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, uint64_t ttl_s)
-{
-    uint16_t ix = core_index_find(c, id);
-
-    if (ix == NIL16 || ix == SELF || ix == sender || ix == cold_of(c, SELF)->master)
-        return; /* never forget this node, its master, or the sender of the current message */
-    ttl_s = ttl_s > 3600 ? 3600 : ttl_s; /* an hour bounds what a peer can impose */
-    /* The message may have waited through a stall, and the node may have been added again. If the
-     * ban is recent after all, the peers repeat it. */
-    if (c->now.mono.ms < c->pause.pfail_after && c->pause.longest_ms >= 1000) {
-        if (ttl_s <= (uint64_t)c->pause.longest_ms / 1000)
-            return;
-        ttl_s -= (uint64_t)c->pause.longest_ms / 1000;
-    }
-    if (core_blacklist_is_lifted(c, id, (int64_t)ttl_s * 1000))
-        return;
-    core_blacklist_add(c, id, (int64_t)ttl_s * 1000);
-    core_note_id(c, HS_NOTE_FORGOTTEN, id, sender, (int64_t)ttl_s);
-    core_node_remove(c, ix);
-    c->state.is_due = true;
-}
-
 /* Stores the sender's shard ID, or else its master's. A replica adopts its master's shard ID. */
 static void take_shard(struct hs_core *c, uint16_t sender, const uint8_t *shard)
 {

@@ -59,34 +59,6 @@ void core_address_forget(struct hs_core *c, uint16_t ix)
         forget(c, s);
 }
 
-static bool has_bus_at(const struct hs_core *c, uint16_t ix, const struct address *a)
-{
-    struct address known = core_known_address(c, ix);
-
-    return core_node_address_is(c, ix, a->ip, known.port, known.pport, a->cport);
-}
-
-/* Changes the address, and keeps the connection to the node. */
-void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a)
-{
-    core_node_address(c, ix, a->ip, a->port, a->pport, a->cport);
-    core_node_flags(c, ix, 0, HS_NODE_NOADDR);
-    core_note(c, HS_NOTE_ADDRESS_CHANGED, ix, HS_NIL, 0);
-    core_reschedule(c, ix);
-    c->state.is_due = true;
-    core_want_save(c);
-}
-
-/* Keeps the link if only client ports change, as after a MEET, which names just one of them. */
-void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a)
-{
-    if (!has_bus_at(c, ix, a)) {
-        core_close_outbound(c, ix, c->now.mono.ms);
-        core_mesh_moved(c, ix);
-    }
-    core_address_set(c, ix, a);
-}
-
 static void follow(struct hs_core *c, struct second_address *s)
 {
     struct address a = s->address;
@@ -100,7 +72,7 @@ static void follow(struct hs_core *c, struct second_address *s)
 static bool is_free_to_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
     return has_flag(c, ix, HS_NODE_NOADDR) || core_known_address(c, ix).ip[0] == '\0' ||
-           is_out_of_reach(c, ix) || has_bus_at(c, ix, a);
+           is_out_of_reach(c, ix) || core_has_bus_at(c, ix, a);
 }
 
 static void ask_first(struct hs_core *c, struct second_address *s)
@@ -140,8 +112,6 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     struct second_address *s = find(c, ix);
     struct address a;
 
-    if (core_expires(c, ix))
-        return; /* this header may be a clone's; only mesh records change the address */
     if (s == NULL && is_where_we_reach_it(c, l, ix, m->view->frame))
         return;
     core_address_of(c, l, m, &a);

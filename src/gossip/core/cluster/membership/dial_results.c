@@ -8,6 +8,7 @@
 
 void core_dial_securing(struct hs_core *c, uint16_t ix)
 {
+    edit_cold(c, ix)->link_state = LINK_SECURING;
     for (int k = 0; k < RINGS; k++)
         if (c->mesh.rings[k].first == ix)
             c->mesh.rings[k].is_reachable = true;

@@ -9,19 +9,10 @@ enum {
 
 void core_mesh_start(struct hs_core *c, bool presumes_overlay)
 {
-    struct mesh *m = &c->mesh;
-
-    if (m->is_sparse || !core_mesh_is_enabled(c))
+    if (c->mesh.is_sparse || !core_mesh_is_enabled(c))
         return;
-    m->is_sparse = m->must_refute = m->is_review_due = true;
-    m->vote_floor = c->vote.last_epoch;
-    m->beat_at = c->now.mono.ms + hs_prng_below(&c->prng, (uint32_t)core_mesh_beat_ms(c));
-    for (uint32_t i = 0; i < c->members.n; i++) {
-        uint16_t ix = c->members.nodes[i];
-        core_entry_add(c, ix);
-        if (presumes_overlay && ix != SELF)
-            core_entry_set_overlay(c, ix, true);
-    }
+    c->mesh.vote_floor = c->vote.last_epoch;
+    core_overlay_start(c, presumes_overlay);
     core_record_write(c);
 }
 
@@ -30,8 +21,6 @@ void core_mesh_stop(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
 
-    if (m->tree != NULL)
-        core_tree_stop(c);
     core_mesh_member_removed(c, SELF);
     core_overlay_stop(c);
     m->is_cut_off = false;

@@ -2,7 +2,7 @@
 #ifndef HEARSAY_CORE_MESH_CALLS_H
 #define HEARSAY_CORE_MESH_CALLS_H
 
-#include "overlay/overlay.h"
+#include "common/common.h"
 
 /* An overlay member that is neither dialled nor pinged. */
 static inline bool is_indirect(const struct hs_core *c, uint32_t ix)
@@ -43,7 +43,6 @@ int64_t core_lag_margin_ms(const struct hs_core *c);
 void core_mesh_unanswered(struct hs_core *c, uint16_t ix);
 void core_mesh_pfail(struct hs_core *c, uint16_t ix);
 void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix);
-void core_mesh_moved(struct hs_core *c, uint16_t ix);
 
 /* mesh.c */
 void core_mesh_start(struct hs_core *c, bool presumes_overlay);
@@ -102,8 +101,6 @@ uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *f
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
 /* mesh_tombstones.c */
-bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
-                       const struct hs_item *status);
 void core_mesh_gossiped(struct hs_core *c, uint16_t ix);
 void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct hs_item *item);
 uint32_t core_mesh_put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst);

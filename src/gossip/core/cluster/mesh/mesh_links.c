@@ -364,7 +364,6 @@ static void pick_healed(struct hs_core *c)
         for (uint16_t i = 1; i < c->nodes_hi && healed == SELF; i++)
             if (m->entries[i].is_overlay && m->entries[i].status != HS_MESH_ALIVE && left-- == 0)
                 healed = i;
-        healed = past_of(c, healed)->has_left ? SELF : healed;
     }
     m->is_review_due = m->is_review_due || healed != m->healed;
     m->healed = healed;

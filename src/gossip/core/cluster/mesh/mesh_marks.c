@@ -27,16 +27,6 @@ void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix)
         core_entry_set_stub(c, ix, (c->mesh.entries[ix].version + 1) | 1);
 }
 
-/* The member has a new address, at which no probe has failed yet (rule 14). */
-void core_mesh_moved(struct hs_core *c, uint16_t ix)
-{
-    if (!is_overlay(c, ix))
-        return;
-    c->mesh.entries[ix].is_unanswered = false;
-    c->mesh.entries[ix].has_moved = c->mesh.is_review_due = true;
-    edit_cold(c, ix)->dial_fails = 0;
-}
-
 void core_mesh_entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
 {
     const struct entry *e = &c->mesh.entries[ix];

@@ -5,28 +5,6 @@
  */
 #include "cluster/calls.h"
 
-/* A direct member writes no newer version when it returns, so no tombstone covers its stub while it
- * has not failed. */
-static bool is_covered(uint64_t version, bool has_failed, uint64_t tombstone)
-{
-    return version <= tombstone && (version % 2 == 0 || has_failed);
-}
-
-/* Whether CLUSTER FORGET has made a relayed entry obsolete. If so, tells the sender. `status` is
- * the entry's status item, or NULL. */
-bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
-                       const struct hs_item *status)
-{
-    const struct blacklisted *b = core_blacklist_find(c, item->id);
-    bool has_failed = status != NULL && status->small == HS_MESH_FAIL;
-
-    if (b == NULL ||
-        (b->until <= c->now.mono.ms && !is_covered(item->number, has_failed, b->version)))
-        return false;
-    core_owe_ban(c, from, b);
-    return true;
-}
-
 /* Makes a forgotten member direct everywhere, with a version above its tombstone. */
 static void outlive(struct hs_core *c, uint16_t ix, uint64_t version)
 {
@@ -36,12 +14,12 @@ static void outlive(struct hs_core *c, uint16_t ix, uint64_t version)
 }
 
 /* A direct member's gossip has added the node. That member knows no tombstones, and would keep
- * adding a forgotten node, so the node returns everywhere. A fleet would never reap the stub. */
+ * adding a forgotten node, so the node returns everywhere. */
 void core_mesh_gossiped(struct hs_core *c, uint16_t ix)
 {
     const struct blacklisted *b = core_blacklist_find(c, c->hot[ix].id.hex);
 
-    if (c->mesh.is_sparse && c->conf.reap_after_ms == 0 && b != NULL)
+    if (c->mesh.is_sparse && b != NULL)
         outlive(c, ix, b->version);
 }
 
@@ -72,7 +50,7 @@ void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct h
     bool is_own_master = ix == cold_of(c, SELF)->master;
 
     if (ix == SELF || ix == sender || e->key == 0 ||
-        !is_covered(e->version, e->status == HS_MESH_FAIL, item->number))
+        !core_tombstone_covers(e->version, e->status == HS_MESH_FAIL, item->number))
         return;
     if (is_own_master && needs_election(c, ix, item)) {
         outlive(c, ix, item->number); /* voters replace only a master that they know */

@@ -1,39 +1,5 @@
-/* recv_header.c - decodes and applies the common message header. */
+/* recv_header.c - applies the common message header. */
 #include "cluster/calls.h"
-
-/* Returns 0 for an epoch above EPOCH_MAX, so that it wins no slot or vote. */
-uint64_t core_read_epoch(const uint8_t *p)
-{
-    uint64_t epoch = hs_get64(p);
-
-    return epoch > EPOCH_MAX ? 0 : epoch;
-}
-
-/* Decodes a header. If either epoch exceeds EPOCH_MAX, both are rejected. */
-struct message core_read_header(const struct hs_view *v)
-{
-    const uint8_t *p = v->frame;
-
-    if ((v->marks & HS_VIEW_LIGHT) != 0)
-        return (struct message){.view = v, .type = v->type};
-    uint64_t current_epoch = hs_get64(p + HS_OFF_CURRENT_EPOCH);
-    uint64_t config_epoch = hs_get64(p + HS_OFF_CONFIG_EPOCH);
-    bool refused = current_epoch > EPOCH_MAX || config_epoch > EPOCH_MAX;
-    return (struct message){
-        .view = v,
-        .sender = p + HS_OFF_SENDER,
-        .slaveof = p + HS_OFF_SLAVEOF,
-        .slots = p + HS_OFF_SLOTS,
-        .current_epoch = refused ? 0 : current_epoch,
-        .config_epoch = refused ? 0 : config_epoch,
-        .members_hash = hs_get64(p + HS_OFF_MEMBERS),
-        .repl_offset = (int64_t)hs_get64(p + HS_OFF_OFFSET),
-        .type = v->type,
-        .flags = hs_get16(p + HS_OFF_FLAGS),
-        .mflags = p[HS_OFF_MFLAGS],
-        .epochs_refused = refused,
-    };
-}
 
 /* Repeats a pending PING after a peer's downgrade, because the peer may have dropped it. */
 static void ping_again(struct hs_core *c, uint16_t ix)

@@ -159,7 +159,7 @@ static bool invite_neighbours(struct hs_core *c, const char *const ips[ADDRESS_T
 void core_fleet_test_port(struct hs_core *c, const char *ip)
 {
     c->fleet.is_port_tested = false;
-    if (is_fleet(c) && !core_is_departing(c))
+    if (!core_is_departing(c))
         invite_neighbours(c, (const char *const[ADDRESS_TESTS_MAX]){ip, "", ""});
 }
 

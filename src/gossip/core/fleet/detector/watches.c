@@ -61,6 +61,21 @@ void fleet_repeat_heartbeat(struct hs_core *c, uint16_t ix)
         fleet_send_heartbeat(c, ix);
 }
 
+/* A member that opens a second link may have rebooted, so the outbound link may be half-open. */
+void fleet_test_outbound_links(struct hs_core *c)
+{
+    while (c->ping_queue.n > 0) {
+        uint16_t ix = c->ping_queue.nodes[--c->ping_queue.n];
+        struct watch *w = fleet_watch_of(c, ix);
+
+        if (w == NULL || cold_of(c, ix)->link_state != LINK_UP)
+            continue;
+        if (c->hot[ix].ping_sent == 0)
+            set_request(c, w, c->now.mono.ms);
+        fleet_send_hello(c, cold_of(c, ix)->outbound, HS_MSG_PING, 0, 0);
+    }
+}
+
 /* Invites the peer of a new outbound link to become a neighbour. */
 void fleet_greet(struct hs_core *c, uint16_t ix)
 {

@@ -1,15 +1,18 @@
 /* attempts.c - one connection that finds out who runs at an address, and joins that node.
  *
  * The connection belongs to a placeholder until the peer's record arrives. It then becomes the
- * member's link, and carries the table. A failed attempt ends at once.
+ * member's link, and carries the table. A failed attempt ends at once, except that CLUSTER MEET
+ * keeps dialling for a node timeout, as in Redis.
  *
- * Attempts beyond ATTEMPTS_MAX count in hearsay_core_handshakes_refused_total.
+ * Attempts beyond ATTEMPTS_MAX count in hearsay_core_handshakes_refused_total. A MEET waits instead.
  */
 #include "fleet/fleet_calls.h"
 
 enum {
     ADMISSION_MS = 10000,  /* from the peer's reply to its record; the peer may be overloaded */
     RETRY_MS = 15000,      /* longer than the pause between an isolated node's rounds */
+    MEET_PAUSE_MS = 200,
+    MEET_BUSY_MS = 5 * 60 * 1000, /* for a peer that accepts connections, but is overloaded */
     SHED_PAUSE_FACTOR = 3, /* so a joiner spends a quarter of its time in queues */
 };
 
@@ -33,6 +36,16 @@ static bool is_target(const struct hs_seed *target, const char *ip, uint16_t cpo
     return target->cport == cport && strcmp(target->ip, ip) == 0;
 }
 
+static void begin(struct hs_core *c, struct attempt *a, uint16_t ix, const struct hs_seed *target,
+                  enum target_kind kind)
+{
+    *a =
+        (struct attempt){.node = ix, .kind = kind, .target = *target, .started_at = c->now.mono.ms};
+    edit_past(c, ix)->meet = MEET_JOIN;
+    core_node_address(c, ix, target->ip, target->port, 0, target->cport);
+    core_dial(c, ix);
+}
+
 /* Returns false if there is no room, or if an attempt at that address is under way. */
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind)
 {
@@ -50,12 +63,27 @@ bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum t
         COUNT(c, handshakes_refused);
         return false;
     }
-    *a =
-        (struct attempt){.node = ix, .kind = kind, .target = *target, .started_at = c->now.mono.ms};
-    edit_past(c, ix)->meet = MEET_JOIN;
-    core_node_address(c, ix, target->ip, target->port, 0, target->cport);
-    core_dial(c, ix);
+    begin(c, a, ix, target, kind);
     return true;
+}
+
+/* Gives the free attempts to the placeholders that CLUSTER MEET has added. */
+void fleet_start_meets(struct hs_core *c)
+{
+    uint32_t waiting_n = c->handshakes_n;
+
+    for (uint32_t i = 0; i < ATTEMPTS_MAX; i++)
+        waiting_n -= c->fleet.join.attempts[i].node != SELF;
+    for (uint16_t ix = 1; waiting_n > 0 && attempt_of(c, SELF) != NULL; ix++) {
+        if (!is_used(c, ix) || !has_flag(c, ix, HS_NODE_HANDSHAKE) || is_join_attempt(c, ix))
+            continue;
+        struct address address = core_known_address(c, ix);
+        struct hs_seed target = {.port = address.port, .cport = address.cport};
+
+        memcpy(target.ip, address.ip, HS_IP_LEN);
+        begin(c, attempt_of(c, SELF), ix, &target, TARGET_MEET);
+        waiting_n--;
+    }
 }
 
 /* Whether the last member that this node knew at the address has left, or is down. A member
@@ -83,9 +111,9 @@ static void end(struct hs_core *c, struct attempt *a, enum outcome outcome)
     bool is_gone = outcome == FOUND_GONE || (outcome == FOUND_NOTHING && !has_answered(a) &&
                                              fleet_has_departed(c, &a->target));
 
-    if (a->kind != TARGET_CONTACT && outcome == FOUND_SELF)
+    if (a->kind <= TARGET_REFERRAL && outcome == FOUND_SELF)
         j->is_seed = true;
-    else if (a->kind != TARGET_CONTACT && !is_gone)
+    else if (a->kind <= TARGET_REFERRAL && !is_gone)
         j->has_other_seed = true;
     for (uint32_t i = 0; i < j->seeds_n && has_failed; i++) {
         if (is_target(&j->seeds[i], a->target.ip, a->target.cport)) {
@@ -93,7 +121,10 @@ static void end(struct hs_core *c, struct attempt *a, enum outcome outcome)
             j->results.failures_n++;
         }
     }
-    core_node_remove(c, a->node);
+    if (a->kind == TARGET_MEET && has_failed)
+        core_handshake_give_up(c, a->node); /* which logs the failure */
+    else
+        core_node_remove(c, a->node);
 }
 
 /* Call when a placeholder is removed, for whatever reason. */
@@ -111,6 +142,17 @@ static void stop_awaiting(struct hs_core *c, const struct attempt *a)
             c->contacts.v[i].is_awaited = false;
 }
 
+static void repeat_meet(struct hs_core *c, struct attempt *a, int64_t limit_ms)
+{
+    if (c->now.mono.ms - a->started_at >= limit_ms) {
+        end(c, a, FOUND_NOTHING);
+        return;
+    }
+    a->is_repeated = true;
+    core_close_outbound(c, a->node, c->now.mono.ms + MEET_PAUSE_MS);
+    fleet_review_soon(c);
+}
+
 /* A seed that sheds a handshake is overloaded, and so are probably the others. Each retry costs
  * both ends CPU time, so the joiner pauses in proportion to its wait. */
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome)
@@ -118,6 +160,10 @@ void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outc
     struct attempt *a = attempt_of(c, ix);
     int64_t waited_ms = sooner(c->now.mono.ms - a->started_at, HS_HANDSHAKE_START_MS);
 
+    if (a->kind == TARGET_MEET) {
+        repeat_meet(c, a, hs_dial_lacked_time(outcome) ? MEET_BUSY_MS : core_handshake_timeout_ms(c));
+        return;
+    }
     if (outcome == HS_DIAL_REFUSED)
         stop_awaiting(c, a);
     if (outcome == HS_DIAL_SHED && a->kind == TARGET_SEED)
@@ -138,9 +184,10 @@ void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix)
 /* Only a seed may refer this node, so a join takes at most two connections. */
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    bool may_refer = attempt_of(c, ix)->kind == TARGET_SEED && c->own.life == HS_LIFE_JOINING;
+    enum target_kind kind = attempt_of(c, ix)->kind;
+    bool may_refer = kind == TARGET_SEED && c->own.life == HS_LIFE_JOINING;
 
-    fleet_send_hello(c, l, HS_MSG_PING, may_refer ? HS_FLEET_REFERRAL : 0, 0);
+    fleet_send_hello(c, l, kind == TARGET_MEET ? HS_MSG_MEET : HS_MSG_PING, may_refer ? HS_FLEET_REFERRAL : 0, 0);
 }
 
 /* Gives the connection to the member that has answered, unless the member has a link already. */
@@ -231,6 +278,10 @@ void fleet_review_attempts(struct hs_core *c)
 
         if (ix != NIL16 && f->members[ix].state != MEMBER_UNKNOWN) {
             adopt(c, a, ix);
+        } else if (n->link_state == LINK_NONE && a->is_repeated) {
+            a->is_repeated = !fleet_is_due(c, n->reconnect_at);
+            if (!a->is_repeated)
+                core_dial(c, a->node);
         } else if (n->link_state == LINK_NONE ||
                    (n->link_state == LINK_UP &&
                     fleet_is_due(c, later(n->link_up_at, n->data_received[true]) + wait_ms))) {

@@ -43,7 +43,7 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
 {
     struct fleet *f = &c->fleet;
 
-    if (!is_fleet(c) || item->number < c->mesh.entries[SELF].version)
+    if (item->number < c->mesh.entries[SELF].version)
         return;
     struct hs_life_ext life = fleet_life_of(item);
     bool is_copy = life.process == c->own.process;

@@ -93,7 +93,7 @@ static bool is_waiting(struct hs_core *c, bool *is_running)
 
     for (uint32_t i = 0; i < ATTEMPTS_MAX; i++) {
         const struct attempt *a = &c->fleet.join.attempts[i];
-        if (a->node == SELF || a->kind == TARGET_CONTACT)
+        if (a->node == SELF || a->kind > TARGET_REFERRAL)
             continue;
         *is_running = true;
         bool is_connecting = cold_of(c, a->node)->link_state == LINK_CONNECTING;
@@ -227,4 +227,5 @@ void fleet_review_join(struct hs_core *c)
     try_seeds(c);
     if (c->contacts.n > 0 && c->now.mono.ms >= j->contacts_at)
         try_contacts(c);
+    fleet_start_meets(c);
 }

@@ -8,6 +8,7 @@
 /* attempts.c */
 bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
+void fleet_start_meets(struct hs_core *c);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome);
@@ -44,6 +45,8 @@ void core_life_event(struct hs_core *c, enum life_event event);
 void fleet_set_standing(struct hs_core *c, enum hs_own_standing standing);
 void fleet_follow_leave(struct hs_core *c); /* after own.life may have changed */
 void fleet_review_standing(struct hs_core *c);
+bool fleet_knows_audience(const struct hs_core *c);
+bool fleet_expects_audience(const struct hs_core *c);
 
 /* reaper.c */
 void core_reap(struct hs_core *c);

@@ -6,7 +6,7 @@ void core_life_event(struct hs_core *c, enum life_event event)
     struct fleet *f = &c->fleet;
     enum hs_life next = life_next(c->own.life, event);
 
-    if (c->conf.cluster_name == 0 || next == c->own.life)
+    if (next == c->own.life)
         return;
     if (next == HS_LIFE_LEAVING || c->own.life == HS_LIFE_LEFT) {
         c->mesh.must_refute = true;

@@ -92,7 +92,7 @@ static bool is_cut_off(const struct hs_core *c)
         return false;
     if (f->was_removed || (f->was_apart && c->contacts.n > 0))
         return true;
-    return !hs_core_knows_audience(c) && c->now.mono.ms >= f->list.started_at + START_MS;
+    return !fleet_knows_audience(c) && c->now.mono.ms >= f->list.started_at + START_MS;
 }
 
 /* A process that stops keeps its standing. Without seeds, a reset gives a new fleet of one. */
@@ -128,22 +128,22 @@ enum hs_own_standing hs_core_standing(const struct hs_core *c)
 }
 
 /* A checkpoint lacks the members that have joined during the downtime. */
-bool hs_core_knows_audience(const struct hs_core *c)
+bool fleet_knows_audience(const struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
     return c->list.cut_until == 0 && hs_rights_of(f->standing).asks &&
-           (!is_fleet(c) || (core_list_is_complete(c) && !f->restart.is_catching_up));
+           core_list_is_complete(c) && !f->restart.is_catching_up;
 }
 
 /* Members that start together found a list later, but know each other from their first tables. No
  * table comes from members that are all suspected. */
-bool hs_core_expects_audience(const struct hs_core *c)
+bool fleet_expects_audience(const struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
-    if (!is_fleet(c) || f->list.table_at != 0 || hs_rights_of(f->standing).is_apart ||
-        hs_core_knows_audience(c))
+    if (f->list.table_at != 0 || hs_rights_of(f->standing).is_apart ||
+        fleet_knows_audience(c))
         return false;
     return c->now.mono.ms < f->list.started_at + START_MS &&
            (c->members.n == 1 || fleet_trusted_n(c) > 1);

@@ -3,8 +3,7 @@
  * Every node reaps by itself, without a ban. A reaped member that still runs therefore joins again.
  *
  * A record states its member's reap time, and a status carries the time for which the member has
- * been down, so all nodes reap at about the same moment. Voters, replicas, and members whose record
- * has no reap time are never reaped.
+ * been down, so all nodes reap at about the same moment.
  * - A node does not add an unknown member that is down and within two node timeouts of being
  *   reaped. Nodes that reap later therefore cannot bring the member back, and no tombstone is
  *   needed.
@@ -21,23 +20,17 @@ enum {
     SWEEP_REAPED_MAX = 100, /* per step; bounds its notes, and the cost of the next snapshot */
 };
 
-/* A fleet member also drops a node that has never sent a record. */
+/* A node whose record did not fit is dropped too. */
 static bool is_reapable(const struct hs_core *c, uint16_t ix)
 {
-    const struct entry *e = &c->mesh.entries[ix];
-
-    if (e->key == 0 || is_voter(c, ix) || has_flag(c, ix, HS_NODE_SLAVE) ||
-        cold_of(c, ix)->replicas_n > 0)
-        return false;
-    return e->version == 0 ? is_fleet(c) : e->record_len > 0 && core_expires(c, ix);
+    return c->mesh.entries[ix].key != 0;
 }
 
 static bool is_absent(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
 
-    return e->status != HS_MESH_ALIVE || e->version == 0 ||
-           (is_fleet(c) && fleet_is_doubted(c, ix));
+    return e->status != HS_MESH_ALIVE || e->version == 0 || fleet_is_doubted(c, ix);
 }
 
 static bool is_down(const struct hs_core *c, uint16_t ix)
@@ -47,9 +40,9 @@ static bool is_down(const struct hs_core *c, uint16_t ix)
 
 static void reap(struct hs_core *c, uint16_t ix)
 {
-    if (is_fleet(c) && c->fleet.members[ix].state != MEMBER_LEFT)
+    if (c->fleet.members[ix].state != MEMBER_LEFT)
         core_contact_add(c, ix, core_mesh_is_alive(c, ix));
-    if (is_fleet(c) && !past_of(c, ix)->has_left && !c->fleet.members[ix].is_gone)
+    if (!past_of(c, ix)->has_left && !c->fleet.members[ix].is_gone)
         c->fleet.was_apart |= c->fleet.standing == HS_OWN_CUT_OFF || core_mesh_is_alive(c, ix);
     COUNT(c, reaped);
     core_note_id(c, HS_NOTE_REAPED, c->hot[ix].id.hex, HS_NIL, 0);

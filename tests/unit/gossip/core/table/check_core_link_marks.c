@@ -53,14 +53,13 @@ static const struct {
 } PEERS[] = {
     {STOCK, false, false}, {CHECKSUM, false, false}, {CURRENT, false, true}, {CURRENT, true, true}};
 
-START_TEST(a_reply_has_marks_only_for_hearsayd)
+TEST(a_reply_has_marks_only_for_hearsayd, .loops = ROWS(PEERS))
 {
     heartbeat(solo_accept(&s), HS_MSG_PING, PEERS[_i].marks, PEERS[_i].is_folded);
     ck_assert_int_eq(has_marks(HS_MSG_PONG), PEERS[_i].is_hearsay);
 }
-END_TEST
 
-START_TEST(a_node_without_tags_does_not_repeat_its_first_ping)
+TEST(a_node_without_tags_does_not_repeat_its_first_ping, .loops = ROWS(PEERS))
 {
     struct hs_link to = solo_connect(&s, 1);
 
@@ -68,25 +67,22 @@ START_TEST(a_node_without_tags_does_not_repeat_its_first_ping)
     heartbeat(to, HS_MSG_PONG, PEERS[_i].marks, PEERS[_i].is_folded);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), 0);
 }
-END_TEST
 
-START_TEST(a_node_with_tags_sends_its_stamp_once_the_peer_has_answered)
+TEST(a_node_with_tags_sends_its_stamp_once_the_peer_has_answered)
 {
     core_tags_set_own(s.core, "a=1\n");
     heartbeat(solo_connect(&s, 1), HS_MSG_PONG, CURRENT, false);
     ck_assert_uint_ne(hs_wire_marks(solo_msg(&s, HS_MSG_PING, 0).frame).tags_stamp, 0);
 }
-END_TEST
 
-START_TEST(a_new_link_starts_with_folded_marks)
+TEST(a_new_link_starts_with_folded_marks, .loops = ROWS(PEERS))
 {
     heartbeat(solo_accept(&s), HS_MSG_PING, PEERS[_i].marks, PEERS[_i].is_folded);
     solo_connect(&s, 1);
     ck_assert(!has_marks(HS_MSG_PING));
 }
-END_TEST
 
-START_TEST(a_server_that_replaces_a_hearsayd_gets_no_marks)
+TEST(a_server_that_replaces_a_hearsayd_gets_no_marks)
 {
     heartbeat(solo_accept(&s), HS_MSG_PING, CURRENT, false);
     heartbeat(solo_accept(&s), HS_MSG_PING, STOCK, false);
@@ -94,9 +90,8 @@ START_TEST(a_server_that_replaces_a_hearsayd_gets_no_marks)
     solo_connect(&s, 1);
     ck_assert(!has_marks(HS_MSG_PING));
 }
-END_TEST
 
-START_TEST(a_publish_has_folded_marks)
+TEST(a_publish_has_folded_marks, .loops = 2)
 {
     struct hs_publish p = {.channel = (const uint8_t *)"c", .channel_len = 1};
 
@@ -105,9 +100,8 @@ START_TEST(a_publish_has_folded_marks)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1});
     ck_assert(!has_marks(HS_MSG_PUBLISH));
 }
-END_TEST
 
-START_TEST(a_named_cluster_sends_marks_at_once)
+TEST(a_named_cluster_sends_marks_at_once)
 {
     solo_fini(&s);
     solo_init(&s);
@@ -116,9 +110,8 @@ START_TEST(a_named_cluster_sends_marks_at_once)
     solo_connect(&s, 1);
     ck_assert(has_marks(HS_MSG_PING));
 }
-END_TEST
 
-START_TEST(folding_keeps_the_marks_and_the_numbers)
+TEST(folding_keeps_the_marks_and_the_numbers)
 {
     solo_header(&s, 1);
     s.frame[HS_OFF_ABILITIES] = HS_ABLE_SLOTLESS | HS_ABLE_STREAMING;
@@ -134,22 +127,5 @@ START_TEST(folding_keeps_the_marks_and_the_numbers)
     hs_wire_fold_marks(s.frame);
     ck_assert_uint_eq(hs_wire_member_ms(s.frame), 0xffffff);
 }
-END_TEST
 
-int main(void)
-{
-    const int peers_n = sizeof(PEERS) / sizeof(PEERS[0]);
-    Suite *suite = suite_create("core link marks");
-    TCase *t = tcase_create("marks");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, a_reply_has_marks_only_for_hearsayd, 0, peers_n);
-    tcase_add_loop_test(t, a_node_without_tags_does_not_repeat_its_first_ping, 0, peers_n);
-    tcase_add_loop_test(t, a_new_link_starts_with_folded_marks, 0, peers_n);
-    tcase_add_test(t, a_server_that_replaces_a_hearsayd_gets_no_marks);
-    tcase_add_loop_test(t, a_publish_has_folded_marks, 0, 2);
-    tcase_add_test(t, a_node_with_tags_sends_its_stamp_once_the_peer_has_answered);
-    tcase_add_test(t, a_named_cluster_sends_marks_at_once);
-    tcase_add_test(t, folding_keeps_the_marks_and_the_numbers);
-    suite_add_tcase(suite, t);
-    return hs_test_main(suite);
-}
+FIXTURE(.setup = setup, .teardown = teardown);

@@ -1,5 +1,5 @@
 /* tag_commands.c - the commands that change this node's tags and services. */
-#include "core_int.h"
+#include "common/common.h"
 
 bool core_tags_apply(struct hs_core *c)
 {
@@ -22,7 +22,7 @@ void core_cmd_file_tags(struct hs_core *c, const struct hs_tag_layers *files)
         core_want_save(c);
     hs_tag_layers_configure(own, files->lines, files->meta);
     if (core_tags_apply(c))
-        core_announce_unsaved(c);
+        c->above->own_changed(c, false);
 }
 
 /* The reply waits for the disk, so an acknowledged change survives a crash. */
@@ -43,7 +43,7 @@ void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd)
     } else {
         c->own.tag_layers = layers;
         if (core_tags_apply(c))
-            core_announce(c, false);
+            c->above->own_changed(c, true);
     }
 }
 
@@ -56,5 +56,5 @@ void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd)
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
     else if (drains ? core_services_set_drained(c, cmd->is_drained)
                     : core_services_set_own(c, cmd->offer))
-        core_announce_unsaved(c);
+        c->above->own_changed(c, false);
 }

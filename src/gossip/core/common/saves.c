@@ -1,9 +1,5 @@
-/* saves.c - requests saves, and sends the messages and replies that wait for them.
- *
- * A vote that a crash erased could be cast twice, so a vote is sent only once it is on disk. Vote
- * requests and broadcasts of our header also wait for their save.
- */
-#include "core_int.h"
+/* saves.c - requests saves, and sends the replies that wait for them. */
+#include "common/common.h"
 
 /* A replica counts its master's slots and epoch as its own, because it may have to inherit them. */
 static bool own_line_changed(struct hs_core *c)
@@ -21,8 +17,7 @@ static bool own_line_changed(struct hs_core *c)
  * joining saves its members whenever their number has doubled. */
 static bool is_joining(const struct hs_core *c)
 {
-    return c->members.n >= 2 * c->saves.members_n &&
-           (!is_fleet(c) || c->saves.members_n < HS_CONTACTS_MAX / 2);
+    return c->members.n >= 2 * c->saves.members_n && c->saves.members_n < c->saves.members_enough;
 }
 
 /* Requests one save for all changes of this step. Gossip about other nodes can be learned again
@@ -49,23 +44,6 @@ void core_save(struct hs_core *c, bool is_command)
     c->saves.sync_wanted = false;
 }
 
-static void send_votes(struct hs_core *c)
-{
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < c->vote.pending_n; i++) {
-        struct vote_pending p = c->vote.pending[i];
-        if (p.seq > c->saves.done_seq) {
-            c->vote.pending[kept++] = p;
-        } else if (c->hot[p.node].gen == p.gen) {
-            HS_ASSERT(p.epoch <= c->vote.last_epoch);
-            COUNT(c, votes_granted);
-            core_send_vote(c, p.node, p.epoch);
-        }
-    }
-    c->vote.pending_n = kept;
-}
-
 static void answer_saveconfigs(struct hs_core *c)
 {
     uint32_t kept = 0;
@@ -85,18 +63,14 @@ void core_save_failed(struct hs_core *c)
     c->saves.saveconfigs_n = 0;
 }
 
-/* Sends everything that was waiting for the saves up to `seq`. */
-void core_saved(struct hs_core *c, uint64_t seq)
+/* Sends the replies that waited for the saves up to `seq`. False if those were known to be done. */
+bool core_saved(struct hs_core *c, uint64_t seq)
 {
     HS_ASSERT(seq <= c->saves.seq);
     if (seq <= c->saves.done_seq)
-        return;
+        return false;
     c->saves.done_seq = seq;
     core_hdr_refresh(c);
-    send_votes(c);
-    core_mesh_votes_saved(c);
-    if (c->election.phase == ELECTION_SAVING && c->election.save_seq <= seq)
-        core_election_request(c);
-    core_announce_due(c);
     answer_saveconfigs(c);
+    return true;
 }

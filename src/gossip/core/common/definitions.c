@@ -1,12 +1,12 @@
 /* definitions.c - carries requests for definitions, and their replies, between members.
  *
- * The core neither stores nor reads definitions: the caller does (topo_builder/fetching.c). The
+ * The core neither stores nor reads definitions: the caller does (src/gossip/fetcher). The
  * core chooses whom to ask. The first choice is the member that delivered the record, so the
  * requests of all members form a tree. The second choice is a member that delivered another copy,
  * because that member does not wait for this node. Either may be dead, so later attempts
  * go to any neighbour and then to the member itself.
  */
-#include "core_int.h"
+#include "common/common.h"
 
 enum { LINK_MS = 2000 }; /* how long a link to the member is wanted for one request */
 
@@ -26,7 +26,7 @@ static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)
 
     if (n != NULL)
         return &n->link;
-    return cold_of(c, ix)->link_state == LINK_UP && !core_fleet_covers(c, ix)
+    return cold_of(c, ix)->link_state == LINK_UP && !core_expires(c, ix)
                ? &cold_of(c, ix)->outbound
                : NULL;
 }
@@ -49,18 +49,6 @@ static const struct hs_link *random_neighbour(struct hs_core *c)
     return NULL;
 }
 
-static void dial_member(struct hs_core *c, uint16_t ix)
-{
-    if (!core_mesh_is_alive(c, ix) || has_flag(c, ix, HS_NODE_NOADDR))
-        return;
-    if (core_fleet_covers(c, ix)) {
-        fleet_want(c, ix, LINK_MS);
-    } else if (cold_of(c, ix)->link_state == LINK_NONE) {
-        c->mesh.entries[ix].keep_until = c->now.mono.ms + LINK_MS;
-        core_dial(c, ix);
-    }
-}
-
 /* NULL if nobody can be asked now. */
 static const struct hs_link *choose_link(struct hs_core *c, uint16_t ix, uint32_t attempt)
 {
@@ -72,8 +60,9 @@ static const struct hs_link *choose_link(struct hs_core *c, uint16_t ix, uint32_
         source = link_to_sender(c, c->mesh.entries[ix].sender);
     if (source == NULL && attempt <= 1)
         source = link_to_sender(c, c->mesh.entries[ix].second_sender);
-    if (attempt >= HS_DEFINITIONS_ATTEMPTS / 2)
-        dial_member(c, ix);
+    if (attempt >= HS_DEFINITIONS_ATTEMPTS / 2 && core_mesh_is_alive(c, ix) &&
+        !has_flag(c, ix, HS_NODE_NOADDR))
+        c->above->want_link(c, ix, LINK_MS);
     return source != NULL ? source : random_neighbour(c);
 }
 

@@ -4,7 +4,7 @@
  * that the arrival has produced. Both processes read one monotonic clock, so deadlines keep
  * running.
  */
-#include "core_int.h"
+#include "fleet/fleet_calls.h"
 
 #include <hearsay/core_checkpoint.h>
 
@@ -238,7 +238,7 @@ static bool restore_member(struct hs_core *c, const struct hs_checkpoint_entry *
 
     if (!read_record(e, &item) || core_index_find(c, item.id) != NIL16)
         return false;
-    core_recv_saved_record(c, &item);
+    fleet_read_saved_record(c, &item);
     uint16_t ix = core_index_find(c, item.id);
 
     if (ix == NIL16 || !core_fleet_covers(c, ix) || v[PEER_STATUS] < c->mesh.entries[ix].status)
@@ -298,13 +298,13 @@ static void restore_self(struct hs_core *c, const int64_t *v, bool has_all_membe
 }
 
 /* The predecessor has logged and counted these members' changes, so this process does neither. */
-bool hs_core_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_actions *scratch)
+bool fleet_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_actions *scratch)
 {
     struct hs_checkpoint_entry self, e;
     bool has_all_members = true;
 
     HS_ASSERT(c->counters[COUNT_steps] == 0);
-    if (!is_fleet(c) || !hs_wire_checkpoint_next(&r, &self) || !is_predecessor(c, &self) ||
+    if (!hs_wire_checkpoint_next(&r, &self) || !is_predecessor(c, &self) ||
         !is_valid(c, r))
         return false;
     c->out = scratch;
