@@ -91,15 +91,16 @@ hs_module(gossip/prefilter USES base wire)
 hs_module(gossip/core HEADERS core core_action core_cmd core_event core_asks core_checkpoint
           core_diagnosis core_load
           USES base wire topo definitions prefilter)
-hs_module(gossip/topo_builder USES base wire topo definitions catalog core)
+hs_module(gossip/fetcher USES base wire topo definitions catalog core)
+hs_module(gossip/topo_builder USES base wire topo definitions catalog core fetcher)
 hs_module(gossip/asks HEADERS asks counts USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/link_facts USES base wire topo)
 hs_module(gossip/reactor HEADERS reactor reactor_in reactor_out delivery
           USES base sync wire tls prefilter link_facts LIBS ${URING_LIB})
-hs_module(gossip/owner USES base sync wire topo conf tls prefilter core topo_builder asks published
-          store link_facts reactor)
+hs_module(gossip/owner USES base sync wire topo conf tls prefilter core fetcher topo_builder asks
+          published store link_facts reactor)
 hs_module(status/health HEADERS health monitored problems USES base wire topo catalog conf)
 hs_module(status/events HEADERS events conditions
           USES base sync wire topo catalog conf tls published link_facts health)
@@ -112,7 +113,7 @@ hs_module(api/http HEADERS http metrics USES base sync wire topo catalog conf tl
           link_facts reactor owner events health report dashboard commands
           LIBS ${MICROHTTPD_LIB})
 hs_module(plugin HEADERS plugin server USES commands http)
-hs_module(sim USES base wire topo definitions catalog prefilter core topo_builder asks)
+hs_module(sim USES base wire topo definitions catalog prefilter core fetcher topo_builder asks)
 
 # A plug-in keeps its public headers in its own folder, where the server cannot find them. Only the
 # generated plugin_list.c names the plug-ins.
@@ -145,7 +146,7 @@ target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_reactor h
 # In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
 # code, too, for all other programs: a hundred such links would take too long.
 if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT HS_SANITIZE)
-  foreach(module base sync wire prefilter core topo_builder published reactor owner)
+  foreach(module base sync wire prefilter core fetcher topo_builder published reactor owner)
     target_compile_options(hs_${module} PRIVATE -flto -ffat-lto-objects -fno-plt)
   endforeach()
   target_link_options(hearsayd PRIVATE -flto=auto)

@@ -47,7 +47,7 @@ static struct hs_core *start(const struct hs_checkpoint_entry *self)
     return core;
 }
 
-static void run(struct hs_core *core, struct hs_topo_builder *builder)
+static void run(struct hs_core *core, struct hs_fetcher *fetcher, struct hs_topo_builder *builder)
 {
     struct hs_topo_builder_settings settings = {"", .has_names = true};
     struct hs_topo *topos[2] = {NULL};
@@ -55,7 +55,7 @@ static void run(struct hs_core *core, struct hs_topo_builder *builder)
     for (int i = 0; i < TICKS; i++) {
         HS_ASSERT(hs_topo_builder_fill(builder, now, &settings, topos[1 - i % 2], &topos[i % 2]));
         step(core, &(struct hs_event){.type = HS_EV_TICK});
-        hs_topo_builder_advance(builder, now.mono);
+        hs_fetcher_advance(fetcher, now.mono);
         now.mono.ms += 100;
         now.wall.ms += 100;
     }
@@ -78,12 +78,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         acts.bytes = hs_alloc(acts.bytes_max);
     }
     struct hs_core *core = start(&self);
-    struct hs_topo_builder *builder =
-        hs_topo_builder_create(&(struct hs_topo_builder_conf){core, may_step, step, core});
+    struct hs_fetcher *fetcher =
+        hs_fetcher_create(&(struct hs_fetcher_conf){core, may_step, step, core});
+    struct hs_topo_builder *builder = hs_topo_builder_create(core, fetcher);
 
     if (hs_topo_builder_restore(builder, now.mono, all, &acts))
-        run(core, builder);
+        run(core, fetcher, builder);
     hs_topo_builder_destroy(builder);
+    hs_fetcher_destroy(fetcher);
     hs_free(core);
     return 0;
 }

@@ -99,11 +99,11 @@ static void warn_of_size(const struct daemon *d)
         printf("\nWarning: With cluster-nodes-max %u, the member table is nearly full. Failed\n"
                "members are reaped early, and few members can be added.\n",
                nodes_max);
-    if (hs_conf_is_fleet(&d->conf) && definitions > HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX)
+    if (hs_conf_is_fleet(&d->conf) && definitions > HS_FETCHER_BYTES_MAX)
         printf(
             "\nWarning: This node cannot hold that many instances: their definitions take about\n"
             "%.0f MiB, and the limit is %d MiB. Use fewer instances or tags, or several fleets.\n",
-            definitions / (1 << 20), HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX >> 20);
+            definitions / (1 << 20), HS_FETCHER_BYTES_MAX >> 20);
 }
 
 void daemon_explain(struct daemon *d)

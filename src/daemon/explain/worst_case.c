@@ -67,8 +67,8 @@ static double print_instances(const struct daemon *d)
            sum = 0;
     /* Replaced definitions stay for a few seconds. */
     double definitions = 2 * instances * (DEFINITION_BYTES + tag_bytes_of(w));
-    if (definitions > HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX)
-        definitions = HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX;
+    if (definitions > HS_FETCHER_BYTES_MAX)
+        definitions = HS_FETCHER_BYTES_MAX;
     if (instances > 0)
         sum += print_part("instances and definitions",
                           (instances * CATALOG_BYTES + definitions) / mib);

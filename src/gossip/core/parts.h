@@ -349,7 +349,7 @@ struct saves {
         uint32_t slots_ver;
         uint16_t master, flags;
     } own;
-    uint32_t members_n; /* member count at the last save that could not be deferred */
+    uint32_t members_n;      /* member count at the last save that could not be deferred */
     uint32_t members_enough; /* a restart gains nothing from more members in the file */
     uint32_t saveconfigs_n;
     struct saveconfig saveconfigs[SAVECONFIGS_MAX];

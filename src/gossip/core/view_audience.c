@@ -14,8 +14,8 @@ static struct hs_ask_member describe(const struct hs_core *c, uint16_t ix)
 
     m.process = has_record ? e->process : 0;
     m.lacks_asks = !has_record && cold_of(c, ix)->lacks_streams;
-    m.is_doubted = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_NOADDR) ||
-                   c->protocol->is_unstable(c, ix);
+    m.is_doubted =
+        has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_NOADDR) || c->protocol->is_unstable(c, ix);
     m.is_restarting = past_of(c, ix)->returns_by != 0;
     if (has_flag(c, ix, HS_NODE_FAIL))
         m.presence = past_of(c, ix)->has_left ? HS_PRESENCE_LEFT : HS_PRESENCE_FAILED;

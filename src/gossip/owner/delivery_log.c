@@ -196,28 +196,29 @@ void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n)
 }
 
 /* The lengths are read from the frame, because the run is not in the repair buffer yet. */
-void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct ask_delivery *h)
+void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame,
+                         const struct step_result *r, struct ask_delivery *h)
 {
     struct source like = {.ask_delivery = h};
 
     if (!owner_has_subscribers(o))
         return;
-    uint32_t off = hs_wire_bodies(frame, o->deliver_skipped_n, &like.n);
+    uint32_t off = hs_wire_bodies(frame, r->deliver->deliver.skipped_n, &like.n);
     const uint8_t *bodies = frame->frame + off, *at = bodies;
 
     like.bytes = frame->len - off;
-    like.block = o->runs.is_store_due ? owner_runs_lend(o, o->runs.store_off) : NULL;
+    like.block = r->store != NULL ? owner_runs_lend(o, r->store->store_off) : NULL;
     struct source *s = add_source(o, &like, like.block == NULL ? like.bytes : 0);
 
     if (s == NULL)
         return;
     const uint8_t *kept = like.block == NULL ? memcpy(s->copy, bodies, like.bytes)
-                                             : hs_core_runs(o->core) + o->runs.store_off + off;
+                                             : hs_core_runs(o->core) + r->store->store_off + off;
 
     for (uint32_t i = 0; i < like.n; i++) {
         struct hs_publish p;
         at += hs_wire_read_body(at, &p);
-        struct hs_publish *entry = add_entry(&o->log, &p, o->deliver_sharded);
+        struct hs_publish *entry = add_entry(&o->log, &p, r->deliver->deliver.sharded);
         entry->channel = kept + (p.channel - bodies);
         entry->message = kept + (p.message - bodies);
     }

@@ -24,7 +24,8 @@ void owner_deliveries_fini(struct owner_deliveries *log);
  * NULL except for an ask. Messages without room are lost and reported. */
 void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n);
 void owner_deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_delivery *h);
-void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct ask_delivery *h);
+void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame,
+                         const struct step_result *r, struct ask_delivery *h);
 /* Appends a gap, at which the reactors close the subscribers that do not listen for +missed. */
 void owner_deliver_gap(struct hs_owner *o);
 /* Whether the log takes a run. A refused run is fetched again later. */

@@ -123,7 +123,8 @@ static void reply(struct hs_owner *o, const struct hs_action *a)
     owner_command_answered(o, req);
 }
 
-static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_action *a)
+static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_action *a,
+                struct step_result *r)
 {
     switch ((enum hs_action_type)a->type) {
     case HS_ACT_CONNECT:
@@ -142,23 +143,20 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         reply(o, a);
         break;
     case HS_ACT_DELIVER:
-        o->deliver = true;
-        o->deliver_sharded = a->deliver.sharded;
-        o->deliver_skipped_n = (uint32_t)a->deliver.skipped_n;
+        r->deliver = a;
         break;
     case HS_ACT_DEFINITIONS:
-        o->has_definitions_frame = true;
+        r->has_definitions = true;
         break;
     case HS_ACT_ASK:
     case HS_ACT_ASK_COPY:
-        o->ask_action = a;
+        r->ask = a;
         break;
     case HS_ACT_STORE:
-        o->runs.is_store_due = true;
-        o->runs.store_off = a->store_off;
+        r->store = a;
         break;
     case HS_ACT_RELAY:
-        o->relays_n++;
+        r->relays_n++;
         break;
     case HS_ACT_MISSED:
         if (a->missed.messages_n > 0 || owner_has_subscribers(o))
@@ -170,29 +168,35 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
     case HS_ACT_LEFT:
         atomic_fetch_add(&o->leaves_n, 1);
         break;
+    case HS_ACT_RENEW_NONCE:
+        hs_net_renew_keyring(o->net, a->new_id.hex, HS_ID_LEN);
+        break;
     case HS_ACT_NOTE:
-        if (a->note.what == HS_NOTE_CLONED)
-            hs_net_renew_keyring(o->net, a->note.id.hex, HS_ID_LEN);
         if (!owner_meet_told(o, a))
             owner_note(o, a);
         break;
     }
 }
 
-void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk)
+struct step_result owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk)
 {
+    struct step_result r = {0};
+
     for (uint32_t i = 0; i < o->acts.n; i++)
-        act(o, chunk, &o->acts.v[i]);
+        act(o, chunk, &o->acts.v[i], &r);
+    return r;
 }
 
 /* A relay may be skipped if there is no room: the receiver detects the gap and requests a
  * repair. */
-void owner_relay(struct hs_owner *o)
+void owner_relay(struct hs_owner *o, const struct step_result *r)
 {
-    for (const struct hs_action *a = o->acts.v; o->relays_n > 0; a++) {
+    uint32_t left_n = r->relays_n;
+
+    for (const struct hs_action *a = o->acts.v; left_n > 0; a++) {
         if (a->type != HS_ACT_RELAY)
             continue;
-        o->relays_n--;
+        left_n--;
         struct hs_out_send out = {.kind = HS_OUT_SEND,
                                   .conn = conn_of(a->relay.link),
                                   .len = a->relay.len,

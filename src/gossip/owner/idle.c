@@ -43,7 +43,7 @@ static int64_t idle_ms(const struct hs_owner *o)
         return OWNER_STARVED_MS;
     int64_t copy_ms = (owner_snapshot_next_ns(o) + OWNER_NS_PER_MS - 1) / OWNER_NS_PER_MS;
     int64_t due_ms = sooner(hs_core_next_tick(o->core).ms, copy_ms);
-    due_ms = sooner(due_ms, hs_topo_builder_due_ms(o->builder));
+    due_ms = sooner(due_ms, hs_fetcher_due_ms(o->fetcher));
     due_ms = sooner(due_ms, owner_ask_unpark_ms(o));
     due_ms = sooner(due_ms, owner_counts_due_ms(o));
     due_ms = sooner(due_ms, hs_asks_due_ms(o->asks));

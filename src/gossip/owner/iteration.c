@@ -68,15 +68,14 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .recv.caller_stores = true,
         .recv.cannot_deliver = in->frame.view.type == HS_MSG_RUN && !owner_can_deliver(o),
     };
-    owner_step_unrelayed(o, &ev);
-    bool is_kept = owner_keep_frame(o, in, &ev);
+    struct step_result result = owner_step_unrelayed(o, &ev);
+    bool is_kept = owner_keep_frame(o, in, &ev, &result);
 
-    owner_relay(o); /* after the delivery, because only a relay can be repeated if room runs out */
-    if (o->has_definitions_frame) { /* last, because the topology builder runs further steps */
-        o->has_definitions_frame = false;
-        if (hs_topo_builder_receive(o->builder, o->now.mono, ev.recv.link, &in->frame.view))
-            owner_snapshot_soon(o);
-    }
+    /* Only a relay can be repeated if room runs out, and the fetcher runs further steps. */
+    owner_relay(o, &result);
+    if (result.has_definitions &&
+        hs_fetcher_receive(o->fetcher, o->now.mono, ev.recv.link, &in->frame.view))
+        owner_snapshot_soon(o);
     if (!is_kept)
         owner_give_back_frame(p, in->frame.memory);
 }
@@ -297,7 +296,7 @@ void owner_turn(struct hs_owner *o)
     owner_pubsub_report(o);
     owner_asks_advance(o);
     owner_save_if_due(o);
-    if (hs_topo_builder_advance(o->builder, o->now.mono))
+    if (hs_fetcher_advance(o->fetcher, o->now.mono))
         o->published_stale = true;
     owner_snapshot_if_due(o);
     owner_order_finish(o);

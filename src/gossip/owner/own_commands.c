@@ -43,7 +43,7 @@ void owner_order_take(struct hs_owner *o)
         return;
     }
     if (o->order.type == HS_CMD_SERVICES)
-        hs_topo_builder_announce(o->builder, o->now.mono, o->order.offer);
+        hs_fetcher_announce(o->fetcher, o->now.mono, o->order.offer);
     else
         owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &o->order});
     atomic_store(&o->order_state, FREE);

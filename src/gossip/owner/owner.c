@@ -95,7 +95,8 @@ static void step(void *o, const struct hs_event *ev)
 
 static bool create_builder(struct hs_owner *o)
 {
-    o->builder = hs_topo_builder_create(&(struct hs_topo_builder_conf){o->core, may_step, step, o});
+    o->fetcher = hs_fetcher_create(&(struct hs_fetcher_conf){o->core, may_step, step, o});
+    o->builder = o->fetcher != NULL ? hs_topo_builder_create(o->core, o->fetcher) : NULL;
     return o->builder != NULL;
 }
 
@@ -161,6 +162,7 @@ void hs_owner_destroy(struct hs_owner *o)
     owner_caches_fini(&o->caches);
     owner_views_fini(o);
     hs_topo_builder_destroy(o->builder);
+    hs_fetcher_destroy(o->fetcher);
     hs_asks_destroy(o->asks);
     owner_chunks_fini(&o->chunks);
     hs_free(o->ports);

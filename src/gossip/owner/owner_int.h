@@ -108,12 +108,10 @@ uint64_t owner_caches_out(const struct owner_caches *p);
 struct owner_runs {
     struct hs_chunk blocks[HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX];
     uint32_t touched_off; /* the end of the highest batch that was ever stored */
-    uint32_t store_off;   /* destination offset of the last HS_ACT_STORE */
-    bool is_store_due;
 };
 
 /* Copies a received batch to the repair buffer. True if the frame went back to its reactor. */
-bool owner_runs_store(struct hs_owner *o, const struct hs_in *in);
+bool owner_runs_store(struct hs_owner *o, const struct hs_in *in, uint32_t off);
 /* Points `out` at out->len bytes from this offset in the buffer. False: no memory. */
 bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out_send *out);
 /* Lends the block that contains this offset. Returns NULL if too many blocks are lent. */
@@ -174,6 +172,14 @@ struct owner_meet {
     bool is_stalled;      /* that attempt has ended in the TLS handshake */
 };
 
+/* The actions of a step that need the event's frame, or must follow its delivery. They are valid
+ * until the next step. A pointer is NULL if the step has no such action. */
+struct step_result {
+    const struct hs_action *deliver, *store, *ask;
+    uint32_t relays_n;
+    bool has_definitions; /* the frame is for the fetcher */
+};
+
 struct hs_owner {
     struct hs_core *core;
     struct hs_net *net;
@@ -184,18 +190,17 @@ struct hs_owner {
     void (*moved)(void *ctx);
     void *moved_ctx;
     char announced_ip[HS_IP_LEN], local_ip[HS_IP_LEN]; /* in the last snapshot */
+    struct hs_fetcher *fetcher;
     struct hs_topo_builder *builder;
-    bool has_definitions_frame; /* the frame of the last step is for the topology builder */
     struct hs_asks *asks;
     struct ask_admission admission;
-    size_t results_size;                /* the sum over all requests */
-    const struct hs_action *ask_action; /* of the last step, if its frame is for `asks` */
-    struct hs_now now;                  /* sampled once per batch */
-    hs_mono ticked_at;                  /* time of the core's last tick */
-    int64_t now_ns;                     /* now.mono in nanoseconds */
-    int64_t forgot_ms;                  /* when unused memory was last released */
-    int64_t stepped_ns;                 /* when the last step ended */
-    bool in_frames; /* consecutive frames reuse stepped_ns, which saves a clock read */
+    size_t results_size; /* the sum over all requests */
+    struct hs_now now;   /* sampled once per batch */
+    hs_mono ticked_at;   /* time of the core's last tick */
+    int64_t now_ns;      /* now.mono in nanoseconds */
+    int64_t forgot_ms;   /* when unused memory was last released */
+    int64_t stepped_ns;  /* when the last step ended */
+    bool in_frames;      /* consecutive frames reuse stepped_ns, which saves a clock read */
     struct hs_actions acts;
     struct owner_chunks chunks;
     struct owner_caches caches;
@@ -217,9 +222,6 @@ struct hs_owner {
     uint32_t publish_sends; /* number of actions of the last PUBLISH step */
     struct hs_request *rewrites, **rewrites_end; /* FIFO; the store thread runs the first */
     uint64_t rewrites_n;                         /* completed CONFIG REWRITE requests */
-    bool deliver, deliver_sharded;               /* this step's frame goes to local subscribers */
-    uint32_t deliver_skipped_n;                  /* leading messages of the frame to skip */
-    uint32_t relays_n;                           /* this step's unsent HS_ACT_RELAY actions */
     void (*shutdown)(void *ctx);
     void *shutdown_ctx;
     struct hs_rewriter rewrite;
@@ -283,10 +285,11 @@ struct hs_owner {
 /* step.c */
 /* Runs one event through the core and dispatches the actions. Requires owner_may_step(). */
 void owner_step(struct hs_owner *o, const struct hs_event *ev);
-/* Like owner_step(), but the caller must call owner_relay() afterwards. */
-void owner_step_unrelayed(struct hs_owner *o, const struct hs_event *ev);
+/* Like owner_step(), but the caller must do the result's work, and end with owner_relay(). */
+struct step_result owner_step_unrelayed(struct hs_owner *o, const struct hs_event *ev);
 /* Like owner_step_unrelayed(), but encodes into the given chunk. */
-void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_event *ev);
+struct step_result owner_step_into(struct hs_owner *o, struct hs_chunk *chunk,
+                                   const struct hs_event *ev);
 /* Whether a chunk has room for the output of one step. */
 bool owner_may_step(struct hs_owner *o);
 
@@ -319,9 +322,9 @@ void owner_flush_stream(struct hs_owner *o);
 void owner_wind_down(struct hs_owner *o);
 
 /* dispatch.c: executes the actions of the step that was just encoded into `chunk`. */
-void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk);
+struct step_result owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk);
 /* Executes the last step's HS_ACT_RELAY actions. Call after owner_chunks_filled(). */
-void owner_relay(struct hs_owner *o);
+void owner_relay(struct hs_owner *o, const struct step_result *r);
 void owner_close(struct hs_owner *o, struct hs_conn_id conn);
 /* Closes the link with this index, if the link is up and bus-allow excludes its peer. */
 void owner_review_link(struct hs_owner *o, uint32_t ix);
@@ -365,7 +368,8 @@ void owner_publishes_abandon(struct hs_owner *o);
 void owner_pubsub_report(struct hs_owner *o);
 /* Stores a frame that the core has just processed, and delivers it to local subscribers, as the
  * core requested. Returns true if the frame was returned to its reactor. */
-bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev);
+bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev,
+                      const struct step_result *r);
 /* Announces a new snapshot to reactors with subscribers, whose shard channels may have moved. */
 void owner_tell_changed(struct hs_owner *o);
 

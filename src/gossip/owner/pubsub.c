@@ -98,8 +98,8 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     req->cmd.publish.n = n;
     if (is_ask(req))
         req->cmd.publish.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
-    owner_step_into(o, chunk, &ev);
-    o->publish_sends = o->acts.n - o->relays_n;
+    struct step_result result = owner_step_into(o, chunk, &ev);
+    o->publish_sends = o->acts.n - result.relays_n;
     if (is_ask(req)) {
         struct ask_delivery *h = owner_ask_start(o, req);
         owner_deliver_ask(o, *req->cmd.publish.v, h);
@@ -108,7 +108,7 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
         owner_deliver_local(o, req, n);
     }
     owner_chunks_unused(&o->chunks, chunk);
-    owner_relay(o);
+    owner_relay(o, &result);
     req->cmd.publish.v += n;
     req->receivers += n;
     req->cmd.publish.n = left - n;
@@ -151,14 +151,15 @@ bool owner_publish_count(struct hs_owner *o, const struct hs_cmd *cmd, struct co
 
     if (chunk == NULL)
         return false;
-    owner_step_into(o, chunk, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
+    struct step_result result =
+        owner_step_into(o, chunk, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
     struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, cmd, count);
     struct ask_delivery *h = owner_ask_delivery_begin(&id, cmd->publish.ask);
 
     owner_deliver_ask(o, *cmd->publish.v, h);
     owner_ask_delivery_end(o, h);
     owner_chunks_unused(&o->chunks, chunk);
-    owner_relay(o);
+    owner_relay(o, &result);
     return true;
 }
 
@@ -296,27 +297,26 @@ void owner_pubsub_report(struct hs_owner *o)
 }
 
 /* Returns the delivery if the last step has delivered an ask. */
-static struct ask_delivery *receive_ask(struct hs_owner *o, const struct hs_event *ev)
+static struct ask_delivery *receive_ask(struct hs_owner *o, const struct hs_event *ev,
+                                        const struct hs_action *action)
 {
-    const struct hs_action *action = o->ask_action;
     struct hs_ask_id id;
 
-    o->ask_action = NULL;
     if (action == NULL || !hs_asks_receive(o->asks, o->now.mono, ev, action, &id))
         return NULL;
     return owner_ask_delivery_begin(&id, hs_wire_ask_mark(ev->recv.msg->frame));
 }
 
 /* Storing comes last, because it can release the frame. */
-bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev)
+bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev,
+                      const struct step_result *r)
 {
-    struct ask_delivery *h = receive_ask(o, ev);
+    struct ask_delivery *h = receive_ask(o, ev, r->ask);
 
-    if (o->deliver)
-        owner_deliver_frame(o, &in->frame.view, h);
-    o->deliver = false;
+    if (r->deliver != NULL)
+        owner_deliver_frame(o, &in->frame.view, r, h);
     owner_ask_delivery_end(o, h);
-    return o->runs.is_store_due && owner_runs_store(o, in);
+    return r->store != NULL && owner_runs_store(o, in, r->store->store_off);
 }
 
 void owner_tell_changed(struct hs_owner *o)

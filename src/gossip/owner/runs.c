@@ -65,9 +65,8 @@ static void prefault(struct hs_owner *o, uint32_t off, uint32_t len)
 
 /* With one reactor, the reactor does the copy: its queue is ordered, so the copy precedes any send.
  * Several reactors would have to wait for each other, so the owner thread copies instead. */
-bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
+bool owner_runs_store(struct hs_owner *o, const struct hs_in *in, uint32_t off)
 {
-    uint32_t off = o->runs.store_off;
     struct hs_out_copy out = {
         .kind = HS_OUT_COPY,
         .frame = in->frame.memory,
@@ -75,7 +74,6 @@ bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
         .len = in->frame.view.len,
         .frame_off = (uint32_t)(in->frame.view.frame - (const uint8_t *)in->frame.memory)};
 
-    o->runs.is_store_due = false;
     prefault(o, off, out.len);
     out.chunk = o->ports_n == 1 && out.len >= DELEGATED_MIN ? owner_runs_lend(o, off) : NULL;
     if (out.chunk != NULL && owner_port_push(&o->ports[0], &(struct hs_out){.copy = out})) {

@@ -80,8 +80,8 @@ static bool is_followed(const struct hs_owner *o)
     const struct hs_conf *c = &o->conf;
     return c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
            c->dns_port != 0 || c->consul_port != 0 || c->notification_script[0] != '\0' ||
-           hs_topo_builder_has_definitions(
-               o->builder) || /* only a snapshot notices missing definitions */
+           hs_fetcher_has_definitions(
+               o->fetcher) || /* only a snapshot notices missing definitions */
            owner_has_subscribers(o);
 }
 

@@ -9,27 +9,27 @@ static struct hs_chunk *take_chunk(struct hs_owner *o)
     return owner_chunks_take(&o->chunks, hs_core_bytes_need(o->core));
 }
 
-void owner_step_unrelayed(struct hs_owner *o, const struct hs_event *ev)
+struct step_result owner_step_unrelayed(struct hs_owner *o, const struct hs_event *ev)
 {
     struct hs_chunk *chunk = take_chunk(o);
     HS_ASSERT(chunk != NULL);
-    owner_step_into(o, chunk, ev);
+    return owner_step_into(o, chunk, ev);
 }
 
 void owner_step(struct hs_owner *o, const struct hs_event *ev)
 {
-    owner_step_unrelayed(o, ev);
-    owner_relay(o);
+    struct step_result r = owner_step_unrelayed(o, ev);
+    owner_relay(o, &r);
 }
 
-void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_event *ev)
+struct step_result owner_step_into(struct hs_owner *o, struct hs_chunk *chunk,
+                                   const struct hs_event *ev)
 {
-    HS_ASSERT(o->relays_n == 0); /* this step overwrites the last step's actions */
     o->acts.bytes = chunk->bytes + chunk->used;
     o->acts.bytes_max = chunk->size - chunk->used;
     int64_t from = o->in_frames ? o->stepped_ns : hs_clock_ns();
     hs_core_step(o->core, ev, o->now, &o->acts);
-    owner_dispatch(o, chunk);
+    struct step_result r = owner_dispatch(o, chunk);
     owner_chunks_filled(chunk, o->acts.bytes_n);
     if (ev->type == HS_EV_COMMAND && ev->cmd->type == HS_CMD_DRAIN)
         o->drain_seq = o->save_seq;
@@ -40,6 +40,7 @@ void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs
     hs_histogram_add(&o->histograms[HS_OWNER_STEP_NS], ns);
     if (ns > o->counters[HS_OWNER_STEP_NS_MAX])
         o->counters[HS_OWNER_STEP_NS_MAX] = ns;
+    return r;
 }
 
 /* Also tells the core of connects that could not be queued, before any other event can run. */

@@ -98,7 +98,7 @@ struct hs_published *owner_view_renew(struct hs_owner *o)
     struct hs_published *p = take(o);
     bool is_filled =
         p != NULL && hs_topo_builder_fill(o->builder, o->now, &settings, o->seen, &p->topo);
-    o->counters[HS_OWNER_DEFINITIONS_REFUSED] = hs_topo_builder_refused(o->builder);
+    o->counters[HS_OWNER_DEFINITIONS_REFUSED] = hs_fetcher_refused(o->fetcher);
     o->counters[HS_OWNER_NO_MEMORY] += !is_filled;
     return is_filled ? p : NULL;
 }

@@ -1,57 +1,22 @@
-/* checkpoint.c - adds the builder's knowledge to the core's checkpoint: the outages, the
- * definitions, and the listings that are older than their members' records. */
+/* checkpoint.c - a checkpoint of the core, the outages and the fetcher together. */
 #include "topo_builder_int.h"
 
 #include "hearsay/core_checkpoint.h"
 
 #include <string.h>
 
-enum { HASH_LEN = 8, RESULT_LEN = 2 };
-
-static void put(struct hs_checkpoint_writer *w, enum hs_checkpoint_type type,
-                const struct hs_node_id *id, const void *data, size_t len)
-{
-    struct hs_checkpoint_entry e = {
-        .type = (uint8_t)type, .id = *id, .data = data, .data_len = (uint32_t)len};
-    hs_wire_checkpoint_put(w, &e);
-}
-
-static void put_definitions(struct hs_checkpoint_writer *w, const struct hs_node_id *id,
-                            const struct hs_definitions *d)
-{
-    if (d != NULL)
-        put(w, HS_CHECKPOINT_DEFINITIONS, id, d->fields.p, (size_t)(d->fields.end - d->fields.p));
-}
-
-/* A listing that stands for a plain list has definitions outside the store. */
-static void put_listing(struct hs_checkpoint_writer *w, const struct hs_topo *t, uint32_t node)
-{
-    const struct hs_listing *l = hs_topo_listing(t, node);
-    uint8_t data[HASH_LEN + RESULT_LEN * HS_CHECKS_MAX];
-    struct hs_services_summary summary;
-    if (l == NULL || !hs_services_read_summary(hs_topo_services(&t->nodes[node]), &summary) ||
-        summary.hash == l->definitions->hash)
-        return;
-    size_t n = l->definitions->checks_n;
-    hs_put64(data, l->definitions->hash);
-    for (size_t i = 0; i < n; i++)
-        hs_put16(data + HASH_LEN + RESULT_LEN * i, l->results[i]);
-    put_definitions(w, &t->nodes[node].id, l->definitions);
-    put(w, HS_CHECKPOINT_LISTING, &t->nodes[node].id, data, HASH_LEN + RESULT_LEN * n);
-}
-
 bool hs_topo_builder_checkpoint(const struct hs_topo_builder *v, const struct hs_topo *t,
                                 struct hs_checkpoint_writer *w)
 {
-    if (!hs_core_checkpoint(v->conf.core, w))
+    if (!hs_core_checkpoint(v->core, w))
         return false;
     for (const struct outage *o = v->outages; o < v->outages + v->outages_n; o++)
-        put(w, HS_CHECKPOINT_OUTAGE, &o->member, o->service, strlen(o->service));
-    for (uint32_t node = 1; node < t->nodes_n; node++)
-        put_listing(w, t, node);
-    for (uint32_t i = 0; i < BUCKETS; i++)
-        for (const struct stored *e = v->store.buckets[i]; e != NULL; e = e->in_bucket)
-            put_definitions(w, &t->nodes[0].id, e->definitions);
+        hs_wire_checkpoint_put(
+            w, &(struct hs_checkpoint_entry){.type = HS_CHECKPOINT_OUTAGE,
+                                             .id = o->member,
+                                             .data = (const uint8_t *)o->service,
+                                             .data_len = (uint32_t)strlen(o->service)});
+    hs_fetcher_checkpoint(v->fetcher, t, w);
     return true;
 }
 
@@ -64,40 +29,15 @@ static void restore_outage(struct hs_topo_builder *v, const struct hs_checkpoint
     memcpy(o->service, e->data, e->data_len);
 }
 
-static void restore_definitions(struct hs_topo_builder *v, const struct hs_checkpoint_entry *e)
-{
-    struct hs_fields f = {(const char *)e->data, (const char *)e->data + e->data_len};
-    struct hs_definitions *d = hs_definitions_check(f) == NULL ? hs_definitions_create(f) : NULL;
-    v->store.refused_n += d == NULL;
-    fetching_add(v, d);
-    hs_definitions_drop(d);
-}
-
-static void restore_listing(struct hs_topo_builder *v, const struct hs_checkpoint_entry *e)
-{
-    if (e->data_len < HASH_LEN || e->data_len > HASH_LEN + RESULT_LEN * HS_CHECKS_MAX)
-        return;
-    struct hs_services_summary summary = {.hash = hs_get64(e->data),
-                                          .n = (e->data_len - HASH_LEN) / RESULT_LEN};
-    for (size_t i = 0; i < summary.n; i++)
-        summary.results[i] = hs_get16(e->data + HASH_LEN + RESULT_LEN * i);
-    listings_restore(v, &e->id, &summary);
-}
-
 bool hs_topo_builder_restore(struct hs_topo_builder *v, hs_mono now, struct hs_checkpoint_reader r,
                              struct hs_actions *scratch)
 {
     struct hs_checkpoint_entry e;
-    if (!hs_core_restore(v->conf.core, r, scratch))
+    if (!hs_core_restore(v->core, r, scratch))
         return false;
-    v->now_ms = now.ms;
-    v->is_restored = true;
+    hs_fetcher_restore(v->fetcher, now, r);
     while (hs_wire_checkpoint_next(&r, &e))
         if (e.type == HS_CHECKPOINT_OUTAGE)
             restore_outage(v, &e);
-        else if (e.type == HS_CHECKPOINT_DEFINITIONS)
-            restore_definitions(v, &e);
-        else if (e.type == HS_CHECKPOINT_LISTING)
-            restore_listing(v, &e);
     return true;
 }

@@ -63,7 +63,7 @@ static bool has_left_without(struct hs_topo_builder *v, const struct hs_topo_nod
                 return false;
         return n->has_left;
     }
-    const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
+    const struct hs_definitions *d = hs_fetcher_find(v->fetcher, summary.hash);
     for (uint32_t i = 0; d != NULL && i < d->n; i++)
         if (strcmp(hs_definition_key(&d->v[i]), name) == 0)
             return false;
@@ -98,7 +98,7 @@ static void note_missed_leave(struct hs_topo_builder *v, const struct hs_topo *t
                 add(v, s.name, t, node);
         return;
     }
-    const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
+    const struct hs_definitions *d = hs_fetcher_find(v->fetcher, summary.hash);
     for (uint32_t i = 0; d != NULL && d->checks_n == summary.n && i < d->n; i++) {
         const char *name = hs_definition_key(&d->v[i]);
         if (is_missed(t, node, name, hs_definition_result(&d->v[i], summary.results)))

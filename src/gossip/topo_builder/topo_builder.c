@@ -13,39 +13,19 @@
 
 enum { SPARE_TEXT_BYTES = 16 << 10 }; /* replaced texts that a small fleet keeps */
 
-struct hs_topo_builder *hs_topo_builder_create(const struct hs_topo_builder_conf *conf)
+struct hs_topo_builder *hs_topo_builder_create(struct hs_core *core, struct hs_fetcher *fetcher)
 {
     struct hs_topo_builder *v = hs_reserve(sizeof(*v));
-    if (v != NULL)
-        v->conf = *conf;
+    if (v != NULL) {
+        v->core = core;
+        v->fetcher = fetcher;
+    }
     return v;
 }
 
 void hs_topo_builder_destroy(struct hs_topo_builder *v)
 {
-    if (v == NULL)
-        return;
-    listings_fini(&v->listings);
-    hs_definitions_drop(v->own);
-    fetching_fini(&v->store);
     hs_free(v);
-}
-
-bool hs_topo_builder_advance(struct hs_topo_builder *v, hs_mono now)
-{
-    uint32_t links_lost_n = hs_core_links_lost(v->conf.core);
-    v->now_ms = now.ms;
-    if (links_lost_n != v->links_lost_n)
-        fetching_ask_again(v);
-    v->links_lost_n = links_lost_n;
-    fetching_advance(v);
-    return listings_review(v);
-}
-
-int64_t hs_topo_builder_due_ms(const struct hs_topo_builder *v)
-{
-    int64_t due_ms = v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX;
-    return hs_min(due_ms, v->listings.backlogs != NULL ? v->listings.review_ms : INT64_MAX);
 }
 
 /* Adds 25% headroom, so that a growing cluster rarely reallocates. */
@@ -103,13 +83,13 @@ static bool patch(struct hs_topo_builder *v, struct hs_now now, const struct hs_
         t->strings_max < seen->strings_n || seen->strings_n > v->strings_limit)
         return false;
     hs_topo_follow(t, seen);
-    return hs_core_topology_patch(v->conf.core, now, &v->places, t);
+    return hs_core_topology_patch(v->core, now, &v->places, t);
 }
 
 static bool fill_nodes(struct hs_topo_builder *v, struct hs_now now, const struct hs_topo *seen,
                        struct hs_topo **t)
 {
-    struct hs_core *core = v->conf.core;
+    struct hs_core *core = v->core;
     if (hs_core_has_places(core)) {
         bool is_patched = patch(v, now, seen, *t);
         v->placed_serial = v->serial;
@@ -134,16 +114,15 @@ bool hs_topo_builder_fill(struct hs_topo_builder *v, struct hs_now now,
                           struct hs_topo **t)
 {
     bool follows = precedes(*t, seen);
-    v->now_ms = now.mono.ms;
     v->serial++;
-    if ((*t != NULL || make_room(v->conf.core, t)) && follow_catalog(seen, *t, s->has_names) &&
+    if ((*t != NULL || make_room(v->core, t)) && follow_catalog(seen, *t, s->has_names) &&
         fill_nodes(v, now, seen, t)) {
         (*t)->serial = v->serial;
         (*t)->base_serial = seen != NULL ? seen->serial : 0;
         snprintf((*t)->lone_ip, HS_IP_LEN, "%s", s->lone_ip);
-        if (listings_attach(v, seen, *t, follows) &&
+        if (hs_fetcher_attach(v->fetcher, now.mono, seen, *t, follows) &&
             hs_catalog_update(&(*t)->catalog, seen, *t, s->has_names)) {
-            listings_await_first(v, *t, s->wait_ms);
+            hs_fetcher_await_first(v->fetcher, *t, s->wait_ms);
             outages_update(v, seen, *t);
             return true;
         }

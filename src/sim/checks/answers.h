@@ -14,12 +14,14 @@ struct words;
 struct snapshots {
     struct hs_sim *sim;
     uint32_t node;
+    struct hs_fetcher *fetcher;
     struct hs_topo_builder *builder; /* NULL until the process needs it */
     struct hs_topo *seen, *spare;
     bool is_stale;
 };
 
 struct hs_topo_builder *snapshots_builder(struct hs_sim *s, uint32_t i);
+struct hs_fetcher *snapshots_fetcher(struct hs_sim *s, uint32_t i);
 void snapshots_fini(struct snapshots *p);
 bool snapshots_publish(struct hs_sim *s, uint32_t i);
 void snapshots_turn(struct hs_sim *s, uint32_t i);

@@ -72,7 +72,7 @@ void instances_announce(struct hs_sim *s, uint32_t i)
     HS_ASSERT(d != NULL);
     hs_offer_write(&offer, d, results);
     announced_offer(h, offer.services);
-    hs_topo_builder_announce(snapshots_builder(s, i), clocks_now(s, i).mono, &offer);
+    hs_fetcher_announce(snapshots_fetcher(s, i), clocks_now(s, i).mono, &offer);
     hs_definitions_drop(d);
 }
 

@@ -21,11 +21,18 @@ struct hs_topo_builder *snapshots_builder(struct hs_sim *s, uint32_t i)
 
     if (p->builder == NULL) {
         *p = (struct snapshots){.sim = s, .node = i};
-        p->builder = hs_topo_builder_create(
-            &(struct hs_topo_builder_conf){s->nodes[i].core, may_step, step, p});
-        HS_ASSERT(p->builder != NULL);
+        p->fetcher =
+            hs_fetcher_create(&(struct hs_fetcher_conf){s->nodes[i].core, may_step, step, p});
+        p->builder = hs_topo_builder_create(s->nodes[i].core, p->fetcher);
+        HS_ASSERT(p->fetcher != NULL && p->builder != NULL);
     }
     return p->builder;
+}
+
+struct hs_fetcher *snapshots_fetcher(struct hs_sim *s, uint32_t i)
+{
+    snapshots_builder(s, i);
+    return s->nodes[i].snapshots.fetcher;
 }
 
 void snapshots_fini(struct snapshots *p)
@@ -33,6 +40,7 @@ void snapshots_fini(struct snapshots *p)
     hs_topo_destroy(p->seen);
     hs_topo_destroy(p->spare);
     hs_topo_builder_destroy(p->builder);
+    hs_fetcher_destroy(p->fetcher);
     *p = (struct snapshots){0};
 }
 
@@ -58,7 +66,7 @@ bool snapshots_publish(struct hs_sim *s, uint32_t i)
 
 static void advance(struct hs_sim *s, uint32_t i)
 {
-    if (hs_topo_builder_advance(snapshots_builder(s, i), clocks_now(s, i).mono))
+    if (hs_fetcher_advance(snapshots_fetcher(s, i), clocks_now(s, i).mono))
         s->nodes[i].snapshots.is_stale = true;
 }
 
@@ -73,7 +81,6 @@ void snapshots_turn(struct hs_sim *s, uint32_t i)
 /* Call after the step of a frame that has caused HS_ACT_DEFINITIONS. */
 void snapshots_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
-    hs_topo_builder_receive(snapshots_builder(s, i), clocks_now(s, i).mono, ev->recv.link,
-                            ev->recv.msg);
+    hs_fetcher_receive(snapshots_fetcher(s, i), clocks_now(s, i).mono, ev->recv.link, ev->recv.msg);
     advance(s, i);
 }

@@ -205,6 +205,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         case HS_ACT_DELIVER:
             pubsub_delivered(s, i, ev, (uint32_t)a->deliver.skipped_n);
             break;
+        case HS_ACT_RENEW_NONCE: /* the simulated network has no TLS */
         case HS_ACT_DEFINITIONS: /* world_step() does this last, because it runs further steps */
             break;
         case HS_ACT_ASK:

@@ -159,8 +159,8 @@ static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
     uint8_t to = cold_of(c, ix)->link_state;
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
-    if (ix == SELF || is_overlay(c, ix) || 
-        has_flag(c, ix, HS_NODE_NOADDR) || c->wheel.places[ix].slot != NIL16)
+    if (ix == SELF || is_overlay(c, ix) || has_flag(c, ix, HS_NODE_NOADDR) ||
+        c->wheel.places[ix].slot != NIL16)
         return true;
     return !has_flag(c, ix, HS_NODE_HANDSHAKE) &&
            ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (is_dialling(c, ix) && down));

@@ -38,8 +38,8 @@ bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct h
     const struct blacklisted *b = core_blacklist_find(c, item->id);
     bool has_failed = status != NULL && status->small == HS_MESH_FAIL;
 
-    if (b == NULL ||
-        (b->until <= c->now.mono.ms && !core_tombstone_covers(item->number, has_failed, b->version)))
+    if (b == NULL || (b->until <= c->now.mono.ms &&
+                      !core_tombstone_covers(item->number, has_failed, b->version)))
         return false;
     core_owe_ban(c, from, b);
     return true;

@@ -26,9 +26,8 @@ static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)
 
     if (n != NULL)
         return &n->link;
-    return cold_of(c, ix)->link_state == LINK_UP && !core_expires(c, ix)
-               ? &cold_of(c, ix)->outbound
-               : NULL;
+    return cold_of(c, ix)->link_state == LINK_UP && !core_expires(c, ix) ? &cold_of(c, ix)->outbound
+                                                                         : NULL;
 }
 
 static const struct hs_link *link_to_sender(struct hs_core *c, uint16_t ix)

@@ -111,8 +111,8 @@ uint16_t core_sender_of(struct hs_core *c, struct hs_link l, const struct messag
     return ix == SELF ? NIL16 : ix; /* this node's ID: a MEET to itself, or a clone */
 }
 
-/* Whether a peer of another cluster gets a bare PONG that names this cluster. That is for peers with
- * a cluster name, and for `join`. Redis would take it as acceptance. */
+/* Whether a peer of another cluster gets a bare PONG that names this cluster. That is for peers
+ * with a cluster name, and for `join`. Redis would take it as acceptance. */
 bool core_tells_name(const struct message *m)
 {
     return m->type != HS_MSG_PONG && (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != 0 ||

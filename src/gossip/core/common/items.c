@@ -164,7 +164,8 @@ uint32_t core_read_summary(struct hs_core *c, struct source from, const uint8_t 
 
 /* Queues a summary if hashes differ (rule 17), once per heartbeat: updates may be in flight, and
  * `pause_ms` longer if senders hold them back. Call after the frame's items. */
-void core_compare_hash(struct hs_core *c, struct neighbour *n, const uint8_t *frame, int64_t pause_ms)
+void core_compare_hash(struct hs_core *c, struct neighbour *n, const uint8_t *frame,
+                       int64_t pause_ms)
 {
     uint64_t flags = hs_get64(frame + HS_OFF_MESH_FLAGS);
     bool is_reply = (flags & HS_MESH_REPLY) != 0;
@@ -209,7 +210,8 @@ bool core_has_valid_version(const struct hs_item *item)
 
 /* Passes each item of a member's mesh frame to `read`. The reply follows the items, so that it
  * repeats none of them, and its hash includes them. */
-void core_read_items(struct hs_core *c, uint16_t sender, const struct hs_event *ev, item_reader *read)
+void core_read_items(struct hs_core *c, uint16_t sender, const struct hs_event *ev,
+                     item_reader *read)
 {
     const struct hs_view *v = ev->recv.msg;
     struct hs_link l = ev->recv.link;

@@ -84,7 +84,8 @@ static uint32_t put_tally(struct hs_core *c, uint16_t ix, enum tally_kind kind, 
                           uint8_t *dst)
 {
     (void)lists_ids;
-    return kind == TALLY_REPORTS && core_fleet_covers(c, ix) ? core_fleet_put_reports(c, ix, dst) : 0;
+    return kind == TALLY_REPORTS && core_fleet_covers(c, ix) ? core_fleet_put_reports(c, ix, dst)
+                                                             : 0;
 }
 
 const struct above fleet_above = {

@@ -304,8 +304,7 @@ bool fleet_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_a
     bool has_all_members = true;
 
     HS_ASSERT(c->counters[COUNT_steps] == 0);
-    if (!hs_wire_checkpoint_next(&r, &self) || !is_predecessor(c, &self) ||
-        !is_valid(c, r))
+    if (!hs_wire_checkpoint_next(&r, &self) || !is_predecessor(c, &self) || !is_valid(c, r))
         return false;
     c->out = scratch;
     c->notes_n = NOTES_MAX;

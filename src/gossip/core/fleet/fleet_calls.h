@@ -2,9 +2,9 @@
 #ifndef HEARSAY_CORE_FLEET_CALLS_H
 #define HEARSAY_CORE_FLEET_CALLS_H
 
+#include "common/common.h"
 #include "fleet/life/life_calls.h"
 #include "fleet/life/lifecycle.h"
-#include "common/common.h"
 
 #include <hearsay/core_checkpoint.h>
 

@@ -3,7 +3,7 @@
 
 /* A fleet reads a member's texts from its record. Only a member's first record may be paced. */
 static void note_record(struct hs_core *c, uint16_t ix, uint64_t version,
-                              const struct hs_record_fields *fields)
+                        const struct hs_record_fields *fields)
 {
     struct entry *e = &c->mesh.entries[ix];
 

@@ -118,7 +118,8 @@ TEST(a_full_delivery_log_loses_messages_and_takes_no_chunk)
     for (uint32_t i = 0; i <= FITTING; i++) {
         ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_LOST], 0);
         ck_assert_int_eq(owner_can_deliver(owner), i <= FITTING / 2);
-        owner_deliver_frame(owner, &view, NULL);
+        owner_deliver_frame(owner, &view, &(struct step_result){.deliver = &(struct hs_action){0}},
+                            NULL);
     }
     owner_deliveries_announce(owner);
     ck_assert(flow.is_log_filling);

@@ -13,8 +13,7 @@ static bool store(uint32_t off, uint32_t len)
 {
     struct hs_in in = {.frame.memory = (void *)frame, .frame.view = {.frame = frame, .len = len}};
 
-    owner->runs.store_off = off;
-    return owner_runs_store(owner, &in);
+    return owner_runs_store(owner, &in, off);
 }
 
 static bool is_resident(uint8_t *p)
@@ -89,7 +88,7 @@ TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
                            .number = offer.definitions->hash};
     struct hs_in in = frame_in();
 
-    hs_topo_builder_announce(owner->builder, hs_clock().mono, &offer);
+    hs_fetcher_announce(owner->fetcher, hs_clock().mono, &offer);
     hs_definitions_drop(offer.definitions);
     in.frame.view = (struct hs_view){
         .frame = frame, .len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item)};

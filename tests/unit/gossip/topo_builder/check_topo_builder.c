@@ -22,6 +22,7 @@ static struct {
     enum filling filling;
 } core;
 
+static struct hs_fetcher *fetcher;
 static struct hs_topo_builder *builder;
 static struct hs_topo *seen, *spare;
 static struct hs_definitions *versions[VERSIONS]; /* the instance has the port 1000 + index */
@@ -139,8 +140,9 @@ static void set_up(void)
     core.need[2] = 400;
     clocks.mono.ms = 1000000;
     seen = spare = NULL;
-    builder =
-        hs_topo_builder_create(&(struct hs_topo_builder_conf){.may_step = may_step, .step = step});
+    fetcher = hs_fetcher_create(&(struct hs_fetcher_conf){.may_step = may_step, .step = step});
+    ck_assert_ptr_nonnull(fetcher);
+    builder = hs_topo_builder_create(NULL, fetcher);
     ck_assert_ptr_nonnull(builder);
     for (uint32_t k = 0; k < VERSIONS; k++) {
         hs_fields_clear(&b);
@@ -154,6 +156,7 @@ static void tear_down(void)
     hs_topo_destroy(seen);
     hs_topo_destroy(spare);
     hs_topo_builder_destroy(builder);
+    hs_fetcher_destroy(fetcher);
     for (uint32_t k = 0; k < VERSIONS; k++)
         hs_definitions_drop(versions[k]);
     ck_heap_is_empty();
@@ -285,17 +288,16 @@ TEST(every_topology_lists_the_instances_that_the_core_has, .loops = 3)
 TEST(the_builder_is_due_at_its_earliest_deadline)
 {
     int64_t start_ms = clocks.mono.ms;
-    ck_assert_int_eq(hs_topo_builder_due_ms(builder), INT64_MAX);
+    ck_assert_int_eq(hs_fetcher_due_ms(fetcher), INT64_MAX);
     change(1, 0);
     publish();
     ck_assert(!seen->has_list);
-    ck_assert(hs_topo_builder_advance(builder, clocks.mono));
-    ck_assert_int_eq(hs_topo_builder_due_ms(builder), start_ms + 250); /* the next request */
-    ck_assert(!hs_topo_builder_advance(builder, (hs_mono){start_ms + 400}));
-    ck_assert_int_eq(hs_topo_builder_due_ms(builder),
-                     start_ms + 500); /* the review of the backlog */
-    ck_assert(hs_topo_builder_advance(builder, (hs_mono){start_ms + 2000}));
-    ck_assert_int_eq(hs_topo_builder_due_ms(builder), start_ms + 2250);
+    ck_assert(hs_fetcher_advance(fetcher, clocks.mono));
+    ck_assert_int_eq(hs_fetcher_due_ms(fetcher), start_ms + 250); /* the next request */
+    ck_assert(!hs_fetcher_advance(fetcher, (hs_mono){start_ms + 400}));
+    ck_assert_int_eq(hs_fetcher_due_ms(fetcher), start_ms + 500); /* the review of the backlog */
+    ck_assert(hs_fetcher_advance(fetcher, (hs_mono){start_ms + 2000}));
+    ck_assert_int_eq(hs_fetcher_due_ms(fetcher), start_ms + 2250);
 }
 
 TEST(each_lost_link_repeats_a_request_once)
@@ -304,7 +306,7 @@ TEST(each_lost_link_repeats_a_request_once)
     publish();
     for (uint32_t i = 0; i < 6; i++) {
         core.links_lost_n = i / 2;
-        hs_topo_builder_advance(builder, clocks.mono);
+        hs_fetcher_advance(fetcher, clocks.mono);
         ck_assert_uint_eq(core.asks_n, 1 + core.links_lost_n);
     }
 }

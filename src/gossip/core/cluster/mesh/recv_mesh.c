@@ -6,8 +6,8 @@ static bool has_stale_verdict(const struct hs_core *c, uint16_t ix)
     return c->mesh.entries[ix].version == 0 && has_flag(c, ix, HS_NODE_FAIL);
 }
 
-static void read_record(struct hs_core *c, struct source from, uint16_t ix,
-                                struct hs_item *item, const struct hs_record_fields *fields)
+static void read_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item,
+                        const struct hs_record_fields *fields)
 {
     enum hs_mesh_status was = (enum hs_mesh_status)c->mesh.entries[ix].status;
     bool is_stale = has_stale_verdict(c, ix), is_heard = from.status == NULL;
@@ -58,8 +58,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
     core_merge_member(c, from, ix, item, read_record);
 }
 
-static void read_own_status(struct hs_core *c, struct source from,
-                                    const struct hs_item *item)
+static void read_own_status(struct hs_core *c, struct source from, const struct hs_item *item)
 {
     /* Delay refuting a fresh FAIL by a heartbeat period, so that FAIL reaches every node first. */
     if (item->small == HS_MESH_FAIL && !c->mesh.must_refute &&

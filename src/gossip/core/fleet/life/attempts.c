@@ -4,16 +4,17 @@
  * member's link, and carries the table. A failed attempt ends at once, except that CLUSTER MEET
  * keeps dialling for a node timeout, as in Redis.
  *
- * Attempts beyond ATTEMPTS_MAX count in hearsay_core_handshakes_refused_total. A MEET waits instead.
+ * Attempts beyond ATTEMPTS_MAX count in hearsay_core_handshakes_refused_total. A MEET waits
+ * instead.
  */
 #include "fleet/fleet_calls.h"
 
 enum {
-    ADMISSION_MS = 10000,  /* from the peer's reply to its record; the peer may be overloaded */
-    RETRY_MS = 15000,      /* longer than the pause between an isolated node's rounds */
+    ADMISSION_MS = 10000, /* from the peer's reply to its record; the peer may be overloaded */
+    RETRY_MS = 15000,     /* longer than the pause between an isolated node's rounds */
     MEET_PAUSE_MS = 200,
     MEET_BUSY_MS = 5 * 60 * 1000, /* for a peer that accepts connections, but is overloaded */
-    SHED_PAUSE_FACTOR = 3, /* so a joiner spends a quarter of its time in queues */
+    SHED_PAUSE_FACTOR = 3,        /* so a joiner spends a quarter of its time in queues */
 };
 
 enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY, FOUND_HUNG, FOUND_GONE };
@@ -161,7 +162,8 @@ void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outc
     int64_t waited_ms = sooner(c->now.mono.ms - a->started_at, HS_HANDSHAKE_START_MS);
 
     if (a->kind == TARGET_MEET) {
-        repeat_meet(c, a, hs_dial_lacked_time(outcome) ? MEET_BUSY_MS : core_handshake_timeout_ms(c));
+        repeat_meet(c, a,
+                    hs_dial_lacked_time(outcome) ? MEET_BUSY_MS : core_handshake_timeout_ms(c));
         return;
     }
     if (outcome == HS_DIAL_REFUSED)
@@ -187,7 +189,8 @@ void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
     enum target_kind kind = attempt_of(c, ix)->kind;
     bool may_refer = kind == TARGET_SEED && c->own.life == HS_LIFE_JOINING;
 
-    fleet_send_hello(c, l, kind == TARGET_MEET ? HS_MSG_MEET : HS_MSG_PING, may_refer ? HS_FLEET_REFERRAL : 0, 0);
+    fleet_send_hello(c, l, kind == TARGET_MEET ? HS_MSG_MEET : HS_MSG_PING,
+                     may_refer ? HS_FLEET_REFERRAL : 0, 0);
 }
 
 /* Gives the connection to the member that has answered, unless the member has a link already. */

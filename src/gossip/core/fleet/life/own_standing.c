@@ -132,8 +132,8 @@ bool fleet_knows_audience(const struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
-    return c->list.cut_until == 0 && hs_rights_of(f->standing).asks &&
-           core_list_is_complete(c) && !f->restart.is_catching_up;
+    return c->list.cut_until == 0 && hs_rights_of(f->standing).asks && core_list_is_complete(c) &&
+           !f->restart.is_catching_up;
 }
 
 /* Members that start together found a list later, but know each other from their first tables. No
@@ -142,8 +142,7 @@ bool fleet_expects_audience(const struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
-    if (f->list.table_at != 0 || hs_rights_of(f->standing).is_apart ||
-        fleet_knows_audience(c))
+    if (f->list.table_at != 0 || hs_rights_of(f->standing).is_apart || fleet_knows_audience(c))
         return false;
     return c->now.mono.ms < f->list.started_at + START_MS &&
            (c->members.n == 1 || fleet_trusted_n(c) > 1);

@@ -14,7 +14,7 @@
  *
  * Length: the states of an entry belong together with the messages that change them.
  */
-#include "topo_builder_int.h"
+#include "fetcher_int.h"
 
 #include "hearsay/deltas.h"
 
@@ -110,8 +110,7 @@ void fetching_fini(struct store *s)
     }
 }
 
-struct stored *fetching_want(struct hs_topo_builder *v, uint64_t hash,
-                             const struct hs_node_id *member)
+struct stored *fetching_want(struct hs_fetcher *v, uint64_t hash, const struct hs_node_id *member)
 {
     struct store *s = &v->store;
     struct stored *e = find(s, hash);
@@ -141,7 +140,7 @@ struct stored *fetching_want(struct hs_topo_builder *v, uint64_t hash,
 }
 
 /* A pause between rounds ends when the member changes, because it may just have returned. */
-void fetching_redirect(struct hs_topo_builder *v, struct stored *e, const struct hs_node_id *member,
+void fetching_redirect(struct hs_fetcher *v, struct stored *e, const struct hs_node_id *member,
                        uint64_t base)
 {
     struct request *r = e->request;
@@ -153,14 +152,14 @@ void fetching_redirect(struct hs_topo_builder *v, struct stored *e, const struct
     v->store.due_ms = v->now_ms;
 }
 
-static void fill(struct hs_topo_builder *v, struct stored *e, struct hs_definitions *d)
+static void fill(struct hs_fetcher *v, struct stored *e, struct hs_definitions *d)
 {
     e->definitions = d;
     v->store.bytes += size_of(d);
     v->store.due_ms = v->now_ms;
 }
 
-void fetching_add(struct hs_topo_builder *v, struct hs_definitions *d)
+void fetching_add(struct hs_fetcher *v, struct hs_definitions *d)
 {
     if (d == NULL)
         return;
@@ -172,7 +171,7 @@ void fetching_add(struct hs_topo_builder *v, struct hs_definitions *d)
 }
 
 /* Other members have the replaced definitions in their records until the next record arrives. */
-void hs_topo_builder_announce(struct hs_topo_builder *v, hs_mono now, const struct hs_offer *o)
+void hs_fetcher_announce(struct hs_fetcher *v, hs_mono now, const struct hs_offer *o)
 {
     struct hs_cmd cmd = {.type = HS_CMD_SERVICES, .offer = o};
     v->now_ms = now.ms;
@@ -187,9 +186,8 @@ void hs_topo_builder_announce(struct hs_topo_builder *v, hs_mono now, const stru
 
 /* ---- messages ---- */
 
-static void command(struct hs_topo_builder *v, enum hs_cmd_type type,
-                    const struct hs_node_id *member, bool is_shared,
-                    struct hs_definitions_message m)
+static void command(struct hs_fetcher *v, enum hs_cmd_type type, const struct hs_node_id *member,
+                    bool is_shared, struct hs_definitions_message m)
 {
     struct hs_cmd cmd = {.type = type,
                          .definitions.id = *member,
@@ -198,14 +196,14 @@ static void command(struct hs_topo_builder *v, enum hs_cmd_type type,
     v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 
-void fetching_revisit(struct hs_topo_builder *v, const struct hs_node_id *member)
+void fetching_revisit(struct hs_fetcher *v, const struct hs_node_id *member)
 {
     command(v, HS_CMD_DEFINITIONS_KNOWN, member, false, (struct hs_definitions_message){0});
 }
 
 /* Without room, the asker has to ask again. */
-static void answer(struct hs_topo_builder *v, const struct stored *e,
-                   const struct hs_node_id *member, struct asker to)
+static void answer(struct hs_fetcher *v, const struct stored *e, const struct hs_node_id *member,
+                   struct asker to)
 {
     const struct hs_definitions *base = fetching_find(&v->store, to.base);
     struct hs_fields f = e->definitions->fields;
@@ -222,7 +220,7 @@ static void answer(struct hs_topo_builder *v, const struct stored *e,
                                                 .fields_n = (uint32_t)(f.end - f.p)});
 }
 
-static void take_request(struct hs_topo_builder *v, struct hs_link from, const struct hs_item *item)
+static void take_request(struct hs_fetcher *v, struct hs_link from, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
     struct asker asker = {from, item->data_len >= BASE_LEN ? hs_get64(item->data) : 0,
@@ -249,7 +247,7 @@ static void take_request(struct hs_topo_builder *v, struct hs_link from, const s
 }
 
 /* Returns whether a listing waits for the reply. */
-static bool take_reply(struct hs_topo_builder *v, const struct hs_item *item)
+static bool take_reply(struct hs_fetcher *v, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
     struct hs_fields f = {(const char *)item->data, (const char *)item->data + item->data_len};
@@ -268,8 +266,7 @@ static bool take_reply(struct hs_topo_builder *v, const struct hs_item *item)
         f = (struct hs_fields){r->parts.p, r->parts.p + r->parts.n};
     else if (base != NULL && hs_deltas_apply(&v->store.scratch, base->fields, f))
         f = hs_fields_of(&v->store.scratch); /* any other delta fails the check */
-    bool is_valid =
-        v->store.bytes < HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
+    bool is_valid = v->store.bytes < HS_FETCHER_BYTES_MAX && hs_definitions_check(f) == NULL;
     struct hs_definitions *d = is_valid ? hs_definitions_create(f) : NULL;
     r->parts.n = 0;
     if (d != NULL && d->hash == e->hash) {
@@ -281,8 +278,8 @@ static bool take_reply(struct hs_topo_builder *v, const struct hs_item *item)
     return false;
 }
 
-bool hs_topo_builder_receive(struct hs_topo_builder *v, hs_mono now, struct hs_link from,
-                             const struct hs_view *frame)
+bool hs_fetcher_receive(struct hs_fetcher *v, hs_mono now, struct hs_link from,
+                        const struct hs_view *frame)
 {
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
@@ -306,7 +303,7 @@ static int64_t pause_ms(uint32_t attempts_n)
                : (int64_t)REPLY_MS << hs_min(rounds_n - 1, PAUSE_DOUBLINGS_MAX);
 }
 
-static void send_request(struct hs_topo_builder *v, const struct stored *e)
+static void send_request(struct hs_fetcher *v, const struct stored *e)
 {
     const struct request *r = e->request;
     uint32_t attempt = (r->attempts_n - 1) % HS_DEFINITIONS_ATTEMPTS;
@@ -324,7 +321,7 @@ static void send_request(struct hs_topo_builder *v, const struct stored *e)
 }
 
 /* Only this node's own need repeats a request. The askers repeat theirs. */
-static void ask(struct hs_topo_builder *v, struct stored *e)
+static void ask(struct hs_fetcher *v, struct stored *e)
 {
     struct request *r = e->request;
     if (e->waiters_n == 0 && r->attempts_n > 0) {
@@ -336,7 +333,7 @@ static void ask(struct hs_topo_builder *v, struct stored *e)
     send_request(v, e);
 }
 
-void fetching_ask_again(struct hs_topo_builder *v)
+void fetching_ask_again(struct hs_fetcher *v)
 {
     for (const struct stored *e = v->store.wanted; e != NULL; e = e->next)
         if (e->definitions == NULL && e->request->attempts_n == 1 &&
@@ -345,7 +342,7 @@ void fetching_ask_again(struct hs_topo_builder *v)
 }
 
 /* The definitions have arrived, or nobody needs them any more. */
-static void end_request(struct hs_topo_builder *v, struct stored *e)
+static void end_request(struct hs_fetcher *v, struct stored *e)
 {
     struct store *s = &v->store;
     struct request *r = e->request;
@@ -365,7 +362,7 @@ static void end_request(struct hs_topo_builder *v, struct stored *e)
     s->held = e;
 }
 
-static void advance_requests(struct hs_topo_builder *v)
+static void advance_requests(struct hs_fetcher *v)
 {
     struct store *s = &v->store;
     int64_t now = v->now_ms;
@@ -408,7 +405,7 @@ static void sweep(struct store *s, int64_t now)
     }
 }
 
-void fetching_advance(struct hs_topo_builder *v)
+void fetching_advance(struct hs_fetcher *v)
 {
     struct store *s = &v->store;
     if (s->due_ms != 0 && v->now_ms >= s->due_ms)
@@ -417,12 +414,12 @@ void fetching_advance(struct hs_topo_builder *v)
         sweep(s, v->now_ms);
 }
 
-bool hs_topo_builder_has_definitions(const struct hs_topo_builder *v)
+bool hs_fetcher_has_definitions(const struct hs_fetcher *v)
 {
     return v->store.wanted != NULL || v->store.held != NULL;
 }
 
-uint64_t hs_topo_builder_refused(const struct hs_topo_builder *v)
+uint64_t hs_fetcher_refused(const struct hs_fetcher *v)
 {
     return v->store.refused_n;
 }

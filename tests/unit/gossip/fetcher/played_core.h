@@ -1,4 +1,4 @@
-/* played_core.h - a builder whose core is played by the test.
+/* played_core.h - a fetcher whose core is played by the test.
  *
  * The test announces summaries, records requests, and delivers replies. Only the main file of a
  * test program includes this header.
@@ -7,14 +7,14 @@
 #define PLAYED_CORE_H
 
 #include "counted_heap.h"
-#include "topo_builder_int.h"
+#include "fetcher_int.h"
 
 #include <stdio.h>
 
 enum { VERSIONS = 40, REPLY_MS = 250, OUTDATED_MS = 3000, STALLED_MS = 5000, WAIT_MS = 8000 };
 enum { MEMBERS = 4, BACKLOG_MAX = 8, RELAY_MS = 5000 };
 
-static struct hs_topo_builder *v;
+static struct hs_fetcher *v;
 static struct hs_topo *seen;
 static struct hs_definitions *versions[VERSIONS]; /* the first instance has the port 1000 + index */
 static char summaries[MEMBERS][HS_SERVICES_SIZE];
@@ -97,7 +97,7 @@ static inline void set_up(void)
     has_list = has_room = true;
     asks_n = known_n = 0;
     ck_assert_ptr_nonnull(v = hs_alloc(sizeof(*v)));
-    v->conf = (struct hs_topo_builder_conf){.may_step = may_step, .step = step};
+    v->conf = (struct hs_fetcher_conf){.may_step = may_step, .step = step};
     v->now_ms = 1000000;
     seen = NULL;
 }
@@ -132,8 +132,8 @@ static inline struct hs_topo *next_topology(void)
 static inline void publish(void)
 {
     struct hs_topo *t = next_topology();
-    ck_assert(listings_attach(v, seen, t, false));
-    listings_await_first(v, t, WAIT_MS);
+    ck_assert(hs_fetcher_attach(v, (hs_mono){v->now_ms}, seen, t, false));
+    hs_fetcher_await_first(v, t, WAIT_MS);
     hs_topo_destroy(seen);
     seen = t;
     fetching_advance(v);
@@ -166,8 +166,8 @@ static inline bool receive_on(struct hs_link link, struct hs_item item)
     item.id = (const uint8_t *)id.hex;
     uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item);
     bool is_awaited =
-        hs_topo_builder_receive(v, (hs_mono){v->now_ms}, link,
-                                &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
+        hs_fetcher_receive(v, (hs_mono){v->now_ms}, link,
+                           &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
     fetching_advance(v);
     publish();
     return is_awaited;

@@ -1,4 +1,4 @@
-/* check_topo_builder_listings.c - which instances a member has while its definitions are on their
+/* check_fetcher_listings.c - which instances a member has while its definitions are on their
  * way. */
 /* test: group=compute jobs=quick,asan */
 #include "hearsay/deltas.h"
@@ -43,7 +43,7 @@ TEST(a_request_is_repeated_until_nobody_needs_it)
     uint32_t before_n = asked_n[0];
     run(10 * REPLY_MS);
     ck_assert_uint_eq(asked_n[0], before_n);
-    ck_assert(!hs_topo_builder_has_definitions(v));
+    ck_assert(!hs_fetcher_has_definitions(v));
 }
 
 TEST(replaced_definitions_are_fetched_once_for_a_distant_asker, .loops = 2)
@@ -145,7 +145,7 @@ TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash, .loops = 3)
     ck_assert(hs_deltas_write(&delta, versions[deltas[_i].base], versions[deltas[_i].result]));
     data_arrives(HS_ITEM_DEFINITIONS, 1, delta.p, delta.n);
     ck_lists(1, _i == 0, HS_CHECK_PASSED);
-    ck_assert_uint_eq(hs_topo_builder_refused(v), _i != 0);
+    ck_assert_uint_eq(hs_fetcher_refused(v), _i != 0);
 }
 
 /* The asker names a stored base, an unknown base or none, before or after the arrival. */
@@ -257,7 +257,7 @@ TEST(a_member_whose_request_was_refused_is_looked_at_again)
     publish();
     v->store.wanted_n = 2 * HS_NODES_MAX;
     announce(1, 0, HS_CHECK_PASSED);
-    ck_assert_uint_eq(hs_topo_builder_refused(v), 1);
+    ck_assert_uint_eq(hs_fetcher_refused(v), 1);
     has_room = false;
     run(1);
     ck_assert_uint_eq(known_n, 0);
@@ -301,9 +301,9 @@ TEST(a_topology_fails_without_memory_for_a_backlog, .loops = 5)
     hs_services_put_summary(summaries[1], &s);
     struct hs_topo *t = next_topology();
     heap.fails_in = (uint32_t)_i + 1;
-    ck_assert_int_eq(listings_attach(v, NULL, t, false), _i >= 3);
+    ck_assert_int_eq(hs_fetcher_attach(v, (hs_mono){v->now_ms}, NULL, t, false), _i >= 3);
     ck_assert(heap_has_failed());
-    ck_assert_uint_eq(hs_topo_builder_refused(v), _i >= 3);
+    ck_assert_uint_eq(hs_fetcher_refused(v), _i >= 3);
     hs_topo_destroy(t);
 }
 

@@ -1,4 +1,4 @@
-/* check_topo_builder_fetching.c - when definitions are requested, served and forgotten. */
+/* check_fetcher_fetching.c - when definitions are requested, served and forgotten. */
 /* test: group=compute jobs=quick,asan */
 #include "played_core.h"
 
@@ -111,7 +111,7 @@ TEST(an_arrival_is_reported_once_and_says_whether_members_share_it, .loops = 2)
     arrives(0);
     ck_assert(asks_n == 1 && known_n == 1 && last_cmd.type == HS_CMD_DEFINITIONS_KNOWN);
     ck_assert_int_eq(last_cmd.definitions.is_for_all, _i == 1);
-    ck_assert(v->store.due_ms == 0 && v->store.wanted_n == 0 && hs_topo_builder_has_definitions(v));
+    ck_assert(v->store.due_ms == 0 && v->store.wanted_n == 0 && hs_fetcher_has_definitions(v));
 }
 
 TEST(sixteen_different_links_get_a_relayed_reply_once_each, .loops = 2)
@@ -130,7 +130,7 @@ TEST(a_request_about_a_stranger_is_not_relayed)
 {
     is_requested(0, (struct hs_link){1, 1});
     ck_assert(!arrives(0));
-    ck_assert(asks_n == 0 && !hs_topo_builder_has_definitions(v));
+    ck_assert(asks_n == 0 && !hs_fetcher_has_definitions(v));
 }
 
 TEST(a_relayed_request_names_the_base_of_its_asker)
@@ -156,15 +156,15 @@ TEST(unused_definitions_are_forgotten_after_ten_seconds)
     ck_assert_uint_eq(v->store.bytes, (size_t)(d->fields.end - (const char *)d));
     hs_definitions_drop(d);
     pass(KEEP_MS - 1);
-    ck_assert(hs_topo_builder_has_definitions(v));
+    ck_assert(hs_fetcher_has_definitions(v));
     pass(1);
-    ck_assert(!hs_topo_builder_has_definitions(v) && v->store.bytes == 0);
+    ck_assert(!hs_fetcher_has_definitions(v) && v->store.bytes == 0);
     ck_assert_ptr_null(fetching_find(&v->store, versions[0]->hash));
 }
 
 static void offer(struct hs_definitions *d)
 {
-    hs_topo_builder_announce(v, (hs_mono){v->now_ms}, &(struct hs_offer){.definitions = d});
+    hs_fetcher_announce(v, (hs_mono){v->now_ms}, &(struct hs_offer){.definitions = d});
     ck_assert_int_eq(last_cmd.type, HS_CMD_SERVICES);
 }
 
@@ -178,9 +178,9 @@ TEST(own_definitions_stay_for_ten_seconds_after_they_are_replaced)
     pass(1);
     offer(NULL);
     pass(KEEP_MS - 1);
-    ck_assert(hs_topo_builder_has_definitions(v));
+    ck_assert(hs_fetcher_has_definitions(v));
     pass(KEEP_MS); /* the next sweep */
-    ck_assert(!hs_topo_builder_has_definitions(v));
+    ck_assert(!hs_fetcher_has_definitions(v));
     ck_assert(asks_n == 0 && known_n == 0);
 }
 
@@ -189,7 +189,7 @@ TEST(a_full_store_refuses_definitions, .loops = 2)
     wait_for(versions[0]->hash);
     v->store.bytes = (256 << 20) - 1 + (size_t)_i;
     ck_assert_int_eq(arrives(0), _i == 0);
-    ck_assert_uint_eq(hs_topo_builder_refused(v), _i == 1);
+    ck_assert_uint_eq(hs_fetcher_refused(v), _i == 1);
 }
 
 TEST(the_store_wants_two_hashes_for_each_possible_node)
@@ -199,7 +199,7 @@ TEST(the_store_wants_two_hashes_for_each_possible_node)
     ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
     ck_assert_ptr_null(fetching_want(v, 3, &id));
     ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
-    ck_assert_uint_eq(hs_topo_builder_refused(v), 1);
+    ck_assert_uint_eq(hs_fetcher_refused(v), 1);
 }
 
 /* The hashes share a bucket. The first, the middle or the last request ends. */

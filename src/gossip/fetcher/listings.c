@@ -6,7 +6,7 @@
  *
  * A new instance is never listed without its tags, because a tag may demand authentication.
  */
-#include "topo_builder_int.h"
+#include "fetcher_int.h"
 
 #include <string.h>
 
@@ -76,7 +76,7 @@ void listings_fini(struct listings *l)
 }
 
 /* NULL: no memory. */
-static struct backlog *begin(struct hs_topo_builder *v, const struct hs_node_id *member)
+static struct backlog *begin(struct hs_fetcher *v, const struct hs_node_id *member)
 {
     struct listings *l = &v->listings;
     struct backlog **at = place_of(l, member), *b = *at;
@@ -93,8 +93,7 @@ static struct backlog *begin(struct hs_topo_builder *v, const struct hs_node_id 
 }
 
 /* Appends the member's newest summary, and requests its definitions. False if out of memory. */
-static bool append(struct hs_topo_builder *v, struct backlog *b,
-                   const struct hs_services_summary *s)
+static bool append(struct hs_fetcher *v, struct backlog *b, const struct hs_services_summary *s)
 {
     struct waiting **at = &b->oldest;
     struct waiting *w = hs_alloc(sizeof(*w) + s->n * sizeof(s->results[0]));
@@ -124,7 +123,7 @@ static bool append(struct hs_topo_builder *v, struct backlog *b,
     return true;
 }
 
-void listings_restore(struct hs_topo_builder *v, const struct hs_node_id *member,
+void listings_restore(struct hs_fetcher *v, const struct hs_node_id *member,
                       const struct hs_services_summary *s)
 {
     struct backlog *b = begin(v, member);
@@ -189,7 +188,7 @@ static bool list(struct hs_listing **place, struct hs_definitions *d, const uint
     return *place != NULL;
 }
 
-static bool attach_late(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
+static bool attach_late(struct hs_fetcher *v, const struct hs_topo *seen, struct hs_topo *t,
                         uint32_t node, const struct hs_services_summary *summary)
 {
     const struct hs_topo_node *n = &t->nodes[node];
@@ -212,7 +211,7 @@ static bool attach_late(struct hs_topo_builder *v, const struct hs_topo *seen, s
     return append(v, b, summary);
 }
 
-static bool attach(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
+static bool attach(struct hs_fetcher *v, const struct hs_topo *seen, struct hs_topo *t,
                    uint32_t node)
 {
     struct hs_services_summary summary;
@@ -252,10 +251,11 @@ static bool copy_listings(const struct hs_topo *seen, struct hs_topo *t, bool fo
     return true;
 }
 
-bool listings_attach(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
-                     bool follows)
+bool hs_fetcher_attach(struct hs_fetcher *v, hs_mono now, const struct hs_topo *seen,
+                       struct hs_topo *t, bool follows)
 {
     struct hs_topo_changes changes = hs_topo_changes(seen, t);
+    v->now_ms = now.ms;
     if (!copy_listings(seen, t, follows))
         return false;
     for (uint32_t i = 0; (t->has_services || t->listings != NULL) && i < changes.n; i++)
@@ -268,7 +268,7 @@ bool listings_attach(struct hs_topo_builder *v, const struct hs_topo *seen, stru
 /* ---- what a list lacks ---- */
 
 /* Only a member's first instances count as progress, so a busy member cannot prolong the wait. */
-void listings_await_first(struct hs_topo_builder *v, struct hs_topo *t, uint32_t wait_ms)
+void hs_fetcher_await_first(struct hs_fetcher *v, struct hs_topo *t, uint32_t wait_ms)
 {
     struct listings *l = &v->listings;
     uint32_t unlisted_n = 0;
@@ -291,7 +291,7 @@ void listings_await_first(struct hs_topo_builder *v, struct hs_topo *t, uint32_t
 }
 
 /* A topology does not show the removal of a member, nor a request that was refused. */
-static void review_backlog(struct hs_topo_builder *v, struct backlog *b)
+static void review_backlog(struct hs_fetcher *v, struct backlog *b)
 {
     if (!hs_core_has_member(v->conf.core, &b->member))
         end(b);
@@ -299,7 +299,7 @@ static void review_backlog(struct hs_topo_builder *v, struct backlog *b)
         fetching_revisit(v, &b->member);
 }
 
-bool listings_review(struct hs_topo_builder *v)
+bool listings_review(struct hs_fetcher *v)
 {
     struct listings *l = &v->listings;
     uint32_t was_n = l->outdated_n;
