@@ -50,22 +50,27 @@ endforeach()
 
 include(tools/cmake/libraries.cmake)
 
-# A module is one static library of all C files under src/PATH. Its name is the last part of PATH.
+# A module is one static library of all C files under src/PATH, or under its FOLDER.
+# Its name is the last part of PATH.
 # Its public headers are include/hearsay/NAME.h, or those after HEADERS. It may use only the
 # modules after USES. The linters read these lines (tools/lint/layout.py) and check every #include
 # against them. The module FOLDER/plugin has the name FOLDER.
 function(hs_module path)
-  cmake_parse_arguments(M "" "" "HEADERS;USES;LIBS" ${ARGN})
+  cmake_parse_arguments(M "" FOLDER "HEADERS;USES;LIBS" ${ARGN})
   string(REGEX REPLACE "/plugin$" "" name ${path})
   get_filename_component(name ${name} NAME)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${path}/*.c)
+  if(NOT M_FOLDER)
+    set(M_FOLDER src/${path})
+  endif()
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${M_FOLDER}/*.c)
   add_library(hs_${name} STATIC ${sources})
-  target_include_directories(hs_${name} PUBLIC include ${plugin_headers} PRIVATE src/${path})
+  target_include_directories(hs_${name} PUBLIC include ${plugin_headers} PRIVATE ${M_FOLDER})
   foreach(used ${M_USES})
     target_link_libraries(hs_${name} PUBLIC hs_${used})
   endforeach()
   target_link_libraries(hs_${name} PUBLIC ${M_LIBS})
   set(path_of_${name} ${path} PARENT_SCOPE)
+  set(folder_of_${name} ${M_FOLDER} PARENT_SCOPE)
   set(modules ${modules} ${name} PARENT_SCOPE)
 endfunction()
 
@@ -113,7 +118,8 @@ hs_module(api/http HEADERS http metrics USES base sync wire topo catalog conf tl
           link_facts reactor owner events health report dashboard commands
           LIBS ${MICROHTTPD_LIB})
 hs_module(plugin HEADERS plugin server USES commands http)
-hs_module(sim USES base wire topo definitions catalog prefilter core fetcher topo_builder asks)
+hs_module(sim FOLDER tools/sim/lib
+          USES base wire topo definitions catalog prefilter core fetcher topo_builder asks)
 
 # A plug-in keeps its public headers in its own folder, where the server cannot find them. Only the
 # generated plugin_list.c names the plug-ins.

@@ -2,7 +2,7 @@
  *
  * hs_core_step() takes one event and the current time, updates the state, and returns a list of
  * actions. It does no I/O, reads no clock, draws no entropy, allocates no memory and never blocks,
- * so the daemon (src/gossip/owner) and the simulator (src/sim) run the same code.
+ * so the daemon (src/gossip/owner) and the simulator (tools/sim/lib) run the same code.
  *
  * This node's epochs, slot claims and votes must be on disk before a message depends on them. The
  * core therefore requests a save (HS_ACT_SAVE with sync), and keeps sending its old header until

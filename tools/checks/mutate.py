@@ -34,7 +34,7 @@ EQUIVALENTS = Path("tests/mutants.txt")
 
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
-SIMULATOR = ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", "src/status/health/*.c")
+SIMULATOR = ("src/api/dashboard/*.c", "tools/sim/**/*.c", "src/status/health/*.c")
 # The fleet's random days: churn, gray failures, hosts and answers.
 FLEET_DAYS = ((20, 30 * 10**15), (7, 35 * 10**15), (20, 355 * 10**14), (20, 358 * 10**14))
 
@@ -135,7 +135,7 @@ class Bench:
             commands[f"days_from_{first}"] = (sim, "--many", str(days_n), "--seed-from", str(first),
                                               "--whole", "--jobs", "1")
         for name, command in commands.items():
-            self.tests.append(Test(f"sim_{name}", "sim", Path("src/sim"), "hearsay-sim", command))
+            self.tests.append(Test(f"sim_{name}", "sim", Path("tools/sim/lib"), "hearsay-sim", command))
 
     def build(self, *targets: str) -> None:
         done = subprocess.run(["ninja", "-C", self.work, *targets], capture_output=True, text=True,

@@ -3,7 +3,7 @@
 
 Each patch in tests/seeded-bugs breaks one promise. Its `run:` line has the options of hearsay-sim,
 and its `says:` line has the expected complaint. That run must pass without the patch, and fail with
-the patch in these words. Every checker in src/sim must report at least one patch. CI tries the
+the patch in these words. Every checker in tools/sim/lib must report at least one patch. CI tries the
 patches that have the line `quick: yes`.
 
 The patches named guard-* seed bugs into the guard. Their `run:` line gives the seed at which the
@@ -181,7 +181,7 @@ def fault(sim: Simulator, patch: Path, heard: list[str]) -> Optional[str]:
 
 def silent(root: Path, heard: list[str]) -> Iterator[str]:
     """The complaints of checkers that no patch has caused."""
-    for path in sorted(root.glob("src/sim/**/*.c")):
+    for path in sorted(root.glob("tools/sim/lib/**/*.c")):
         for text in re.findall(r'violation\(s, [^"]*"([^"\\]+)', path.read_text()):
             words = ".*".join(map(re.escape, re.split(r"%[.0-9]*[a-z]+", text)))
             if path.stem not in NO_CHECKERS and not any(re.search(words, said) for said in heard):

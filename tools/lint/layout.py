@@ -28,7 +28,8 @@ FOLDER_USES = {
 @dataclass(frozen=True)
 class Module:
     name: str
-    path: PurePath  # below src, and below tests/unit
+    path: PurePath  # below tests/unit, and usually below src
+    folder: PurePath  # of its sources
     headers: frozenset[str]
     uses: frozenset[str]
 
@@ -39,7 +40,7 @@ class Module:
         return any(other.path.is_relative_to(path) for path in allowed)
 
     def sources(self, root: Path) -> list[Path]:
-        return sorted((root / "src" / self.path).rglob("*.c"))
+        return sorted((root / self.folder).rglob("*.c"))
 
 
 def plugins(root: Path) -> list[str]:
@@ -64,16 +65,19 @@ def read(root: Path) -> dict[str, Module]:
     for path, rest in MODULE_LINE.findall("\n".join((root / f).read_text() for f in files)):
         name = PurePath(path.removesuffix("/plugin")).name
         headers = words_after("HEADERS", rest) or frozenset([name])
-        modules[name] = Module(name, PurePath(path), headers, words_after("USES", rest))
+        folder = re.search(r"\bFOLDER\s+(\S+)", rest)
+        home = PurePath(folder[1]) if folder else PurePath("src", path)
+        modules[name] = Module(name, PurePath(path), home, headers, words_after("USES", rest))
     server = frozenset(m.name for m in modules.values() if m.path.parts[0] not in folders)
-    modules["daemon"] = Module("daemon", PurePath("daemon"), frozenset(), server)
+    modules["daemon"] = Module("daemon", PurePath("daemon"), PurePath("src/daemon"),
+                               frozenset(), server)
     return modules
 
 
 def module_of(modules: dict[str, Module], file: PurePath) -> Module | None:
     """The module of a source file, public header, unit test or fuzz target."""
     for module in sorted(modules.values(), key=lambda m: -len(m.name)):
-        if (file.is_relative_to("src" / module.path)
+        if (file.is_relative_to(module.folder)
                 or file.is_relative_to("tests/unit" / module.path)
                 or "include" in file.parts and file.stem in module.headers
                 or file.is_relative_to("tests")

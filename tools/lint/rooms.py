@@ -83,9 +83,9 @@ def place(rel, table, cmake):
     """(room or None, doors it may open, directory of its private headers)."""
     top, name = rel.parts[0], rel.stem
     module = layout.module_of(table, rel)
-    if top in ("include", "src"):
+    if top in ("include", "src") or module and rel.is_relative_to(module.folder):
         is_private = "include" not in rel.parts
-        return module.name, module.uses | {module.name}, is_private and "src" / module.path
+        return module.name, module.uses | {module.name}, is_private and module.folder
     if rel.is_relative_to("tests/unit/bench") or name.startswith("fuzz_bench_"):
         return None, floors(table, "daemon"), pathlib.PurePath("bench")
     if top == "bench" and rel.parts[1] == "micro":
@@ -93,7 +93,7 @@ def place(rel, table, cmake):
     if top == "tests" or module:
         module = module or table["daemon"]
         plugins = {m.name for m in table.values() if m.path.parts[1:] == ("plugin",)}
-        return None, floors(table, module.name) | plugins, "src" / module.path
+        return None, floors(table, module.name) | plugins, module.folder
     doors = set()
     folder = rel.parts[1]
     for program in ["hearsay-bench"] if top == "bench" else [name, folder, f"hearsay-{folder}"]:
@@ -174,7 +174,7 @@ def main(root):
     for top in ("include", "src", "tests", "tools", "bench"):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)
-    groups = {f"src/{module.path}": module.sources(root) for module in table.values()}
+    groups = {str(module.folder): module.sources(root) for module in table.values()}
     groups["bench"] = sorted(f for f in root.glob("bench/**/*.c") if f.parent.name != "micro")
     for folder in [root / "bench/micro", *sorted(root.glob("tools/*/"))]:
         groups[folder.relative_to(root)] = sorted(folder.glob("*.c"))

@@ -160,7 +160,7 @@ def header_alone(src):
     room = module.path if module else ""
     cmd = [cc, "-std=c11", "-D_GNU_SOURCE", '-DHS_VERSION="0"', '-DHS_SOURCE_DIR="."', "-fsyntax-only",
            *(f"-I{src.root}/{d}" for d in layout.include_dirs(src.root)),
-           f"-I{what.parent}", f"-I{src.root}/src/{room}",
+           f"-I{what.parent}", f"-I{src.root}/{module.folder if module else 'src'}",
            f"-I{src.root}/tests/support", f"-I{src.root}/tests/unit/{room}",
            f"-I{src.root}/bench", "-x", "c", "-"]
     done = subprocess.run(cmd, input=f'#include "{what}"\n', text=True, capture_output=True,

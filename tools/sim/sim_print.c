@@ -3,6 +3,8 @@
  */
 #include "hearsay-sim.h"
 
+#include "hearsay/json.h"
+
 #include <stdlib.h>
 
 static void moment(FILE *out, const char *what, int64_t ms, int64_t since_ms)
@@ -48,26 +50,6 @@ static void print_asks(FILE *out, const struct hs_sim_asks *a)
             "one ask at most", a->ratio_max, a->reports_max);
 }
 
-static void print_asks_json(FILE *out, const struct hs_sim_asks *a)
-{
-    fprintf(out,
-            " \"asks\":%u,\"ask_p50_ms\":%.3f,\"ask_max_ms\":%.3f,\"ask_ratio_max\":%.3f,"
-            "\"ask_reports_max\":%u,\n",
-            a->n, a->p50_ms, a->max_ms, a->ratio_max, a->reports_max);
-}
-
-static void print_broadcast_json(FILE *out, const struct hs_sim_broadcast *b)
-{
-    fprintf(out,
-            " \"hops_mean\":%.3f,\"hops_max\":%u,\"shortest_hops_mean\":%.3f,"
-            "\"shortest_hops_max\":%u,\n"
-            " \"reach_p50_ms\":%.3f,\"reach_p99_ms\":%.3f,\"reach_max_ms\":%.3f,\n"
-            " \"copies\":%.4f,\"zone_copies_max\":%.3f,\"zone_bytes\":%llu,\n",
-            b->hops_mean, b->hops_max, b->shortest_hops_mean, b->shortest_hops_max, b->reach_p50_ms,
-            b->reach_p99_ms, b->reach_max_ms, b->copies, b->zone_copies_max,
-            (unsigned long long)b->zone_bytes);
-}
-
 void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s)
 {
     fprintf(out, "%-22s %u, seed %llu, %.3f s of cluster time\n", "nodes", t->sim.nodes,
@@ -101,40 +83,95 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
     fprintf(out, "%-22s %016llx\n", "trace hash", (unsigned long long)r->hash);
 }
 
+static void put_decimal(struct hs_buffer *out, const char *key, int digits, double number)
+{
+    hs_json_key(out, key);
+    hs_buffer_printf(out, "%.*f", digits, number);
+}
+
+static void put_messages(struct hs_buffer *out, const struct hs_sim_broadcast *b,
+                         const struct hs_sim_asks *a)
+{
+    put_decimal(out, "hops_mean", 3, b->hops_mean);
+    hs_json_uint(out, "hops_max", b->hops_max);
+    put_decimal(out, "shortest_hops_mean", 3, b->shortest_hops_mean);
+    hs_json_uint(out, "shortest_hops_max", b->shortest_hops_max);
+    put_decimal(out, "reach_p50_ms", 3, b->reach_p50_ms);
+    put_decimal(out, "reach_p99_ms", 3, b->reach_p99_ms);
+    put_decimal(out, "reach_max_ms", 3, b->reach_max_ms);
+    put_decimal(out, "copies", 4, b->copies);
+    put_decimal(out, "zone_copies_max", 3, b->zone_copies_max);
+    hs_json_uint(out, "zone_bytes", b->zone_bytes);
+    hs_json_uint(out, "asks", a->n);
+    put_decimal(out, "ask_p50_ms", 3, a->p50_ms);
+    put_decimal(out, "ask_max_ms", 3, a->max_ms);
+    put_decimal(out, "ask_ratio_max", 3, a->ratio_max);
+    hs_json_uint(out, "ask_reports_max", a->reports_max);
+}
+
+static void put_samples(struct hs_buffer *out, const struct hs_sim_result *r)
+{
+    hs_json_open(out, "samples", '[');
+    for (const struct hs_sim_sample *p = r->samples; p < r->samples + r->samples_n; p++) {
+        const uint64_t row[] = {(uint64_t)p->at_ms, p->messages, p->bytes, p->running,
+                                p->suspicions,      p->verdicts, p->ok,    p->agree};
+
+        hs_json_open(out, NULL, '[');
+        for (size_t k = 0; k < sizeof(row) / sizeof(row[0]); k++)
+            hs_json_uint(out, NULL, row[k]);
+        hs_json_close(out, ']');
+    }
+    hs_json_close(out, ']');
+}
+
+static void put_result(struct hs_buffer *out, const struct tool *t, const struct hs_sim_result *r,
+                       double wall_s)
+{
+    char hash[17];
+
+    snprintf(hash, sizeof(hash), "%016llx", (unsigned long long)r->hash);
+    hs_json_open(out, NULL, '{');
+    hs_json_uint(out, "nodes", t->sim.nodes);
+    hs_json_uint(out, "seed", t->sim.seed);
+    hs_json_uint(out, "node_timeout_ms", t->sim.node_timeout_ms);
+    hs_json_int(out, "cluster_ms", r->at_ms);
+    hs_json_int(out, "joined_ms", r->joined_ms);
+    hs_json_int(out, "fault_ms", r->fault_ms);
+    hs_json_int(out, "first_fail_ms", r->first_fail_ms);
+    hs_json_int(out, "all_fail_ms", r->all_fail_ms);
+    hs_json_int(out, "last_won_ms", r->last_won_ms);
+    hs_json_int(out, "all_ok_ms", r->all_ok_ms);
+    hs_json_int(out, "last_news_ms", r->last_news_ms);
+    hs_json_uint(out, "false_fails", r->false_fails);
+    hs_json_uint(out, "suspicions", r->suspicions);
+    hs_json_uint(out, "verdicts", r->verdicts);
+    hs_json_uint(out, "elections_won", r->elections_won);
+    hs_json_uint(out, "messages", r->messages);
+    hs_json_uint(out, "bytes", r->bytes);
+    put_decimal(out, "messages_per_node_s", 3, per_node_second(t, r, r->messages));
+    put_decimal(out, "bytes_per_node_s", 1, per_node_second(t, r, r->bytes));
+    hs_json_uint(out, "events", r->events);
+    put_decimal(out, "wall_s", 3, wall_s);
+    hs_json_int(out, "changes_p99_ms", r->changes.p99_ms);
+    hs_json_int(out, "joins_p99_ms", r->joins.p99_ms);
+    put_decimal(out, "links_per_node", 1, (double)r->links_n / t->sim.nodes);
+    hs_json_uint(out, "links_max", r->links_max);
+    hs_json_uint(out, "links_peak", r->links_peak);
+    hs_json_uint(out, "connections", r->connections);
+    hs_json_string(out, "hash", hash);
+    put_messages(out, &r->broadcast, &r->asks);
+    put_samples(out, r);
+    hs_json_close(out, '}');
+}
+
 void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s)
 {
-    fprintf(out,
-            "{\"nodes\":%u,\"seed\":%llu,\"node_timeout_ms\":%u,\"cluster_ms\":%lld,\n"
-            " \"joined_ms\":%lld,\"fault_ms\":%lld,\"first_fail_ms\":%lld,\"all_fail_ms\":%lld,\n"
-            " \"last_won_ms\":%lld,\"all_ok_ms\":%lld,\"false_fails\":%u,\"suspicions\":%u,\n"
-            " \"last_news_ms\":%lld,\n"
-            " \"verdicts\":%u,\"elections_won\":%u,\"messages\":%llu,\"bytes\":%llu,\n"
-            " \"messages_per_node_s\":%.3f,\"bytes_per_node_s\":%.1f,\"events\":%llu,\n"
-            " \"wall_s\":%.3f,\"hash\":\"%016llx\",\n",
-            t->sim.nodes, (unsigned long long)t->sim.seed, t->sim.node_timeout_ms,
-            (long long)r->at_ms, (long long)r->joined_ms, (long long)r->fault_ms,
-            (long long)r->first_fail_ms, (long long)r->all_fail_ms, (long long)r->last_won_ms,
-            (long long)r->all_ok_ms, r->false_fails, r->suspicions, (long long)r->last_news_ms,
-            r->verdicts, r->elections_won, (unsigned long long)r->messages,
-            (unsigned long long)r->bytes, per_node_second(t, r, r->messages),
-            per_node_second(t, r, r->bytes), (unsigned long long)r->events, wall_s,
-            (unsigned long long)r->hash);
-    fprintf(out, " \"changes_p99_ms\":%lld,\"joins_p99_ms\":%lld,\n", (long long)r->changes.p99_ms,
-            (long long)r->joins.p99_ms);
-    print_broadcast_json(out, &r->broadcast);
-    print_asks_json(out, &r->asks);
-    fprintf(out,
-            " \"links_per_node\":%.1f,\"links_max\":%u,\"links_peak\":%u,\"connections\":%llu,\n"
-            " \"samples\":[",
-            (double)r->links_n / t->sim.nodes, r->links_max, r->links_peak,
-            (unsigned long long)r->connections);
-    for (uint32_t k = 0; k < r->samples_n; k++) {
-        const struct hs_sim_sample *p = &r->samples[k];
-        fprintf(out, "%s\n  [%lld,%llu,%llu,%u,%u,%u,%u,%d]", k == 0 ? "" : ",",
-                (long long)p->at_ms, (unsigned long long)p->messages, (unsigned long long)p->bytes,
-                p->running, p->suspicions, p->verdicts, p->ok, p->agree);
-    }
-    fprintf(out, "]}\n");
+    struct hs_buffer text = {0};
+
+    put_result(&text, t, r, wall_s);
+    HS_ASSERT(!text.failed); /* as everywhere in the simulator, a lack of memory is fatal */
+    fprintf(out, "%s\n", text.p);
+    hs_buffer_free(&text);
 }
 
 /* ---- the page ---- */
