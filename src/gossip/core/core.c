@@ -1,6 +1,6 @@
 /* core.c - creates a core, chooses its protocol, and frames each step.
  *
- * No other file tests which protocol runs. Start reading at cluster/step.c or fleet/step.c.
+ * No other file tests which protocol runs. Start reading at cluster_step.c or fleet_step.c.
  */
 #include "core_int.h"
 

@@ -4,6 +4,8 @@
 
 #include "owner_asks.h"
 
+struct step_result;
+
 /* Positions wrap around. */
 struct owner_deliveries {
     struct hs_delivery *entries;

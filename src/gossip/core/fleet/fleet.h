@@ -189,7 +189,7 @@ struct zone_link {
     uint8_t unlinked_n;   /* beats in a row in which one of those members had no link */
 };
 
-/* A CLUSTER RESET that waits for the member's leave (commands.c). */
+/* A CLUSTER RESET that waits for the member's leave (fleet_commands.c). */
 struct waiting_reset {
     struct hs_cmd_reset cmd;
     uint64_t token;

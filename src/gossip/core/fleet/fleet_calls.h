@@ -193,14 +193,14 @@ static inline bool core_table_is_nearly_full(const struct hs_core *c, uint32_t m
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;
 }
 
-/* above.c, step.c */
+/* fleet_above.c, fleet_step.c */
 extern const struct above fleet_above;
 extern const struct protocol fleet_protocol;
 
 /* checkpoint.c */
 bool fleet_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_actions *scratch);
 
-/* commands.c */
+/* fleet_commands.c */
 void fleet_command(struct hs_core *c, const struct hs_cmd *cmd);
 void fleet_continue_reset(struct hs_core *c);
 
@@ -219,15 +219,15 @@ void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                         const struct message *m, uint8_t marks);
 void fleet_answer_outsider(struct hs_core *c, struct hs_link l, const struct message *m);
 
-/* recv.c */
+/* fleet_recv.c */
 void fleet_recv(struct hs_core *c, const struct hs_event *ev);
 
-/* recv_mesh.c */
+/* recv_items.c */
 void fleet_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 void fleet_read_saved_record(struct hs_core *c, struct hs_item *item);
 uint16_t fleet_recv_introduction(struct hs_core *c, const struct hs_event *ev);
 
-/* recv_fleet.c */
+/* life/recv_life.c */
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,

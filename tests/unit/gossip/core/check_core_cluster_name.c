@@ -37,6 +37,14 @@ TEST(the_names_must_match_unless_the_named_side_admits_unnamed_nodes, .loops = R
     ck_assert_uint_eq(COUNTER(other_cluster), !names[_i].is_admitted);
 }
 
+TEST(a_named_cluster_refuses_a_fleet_member_of_its_name)
+{
+    start_cluster(NAME, 0);
+    peers[1].fleet = HS_FLEET_MEMBER;
+    ck_assert(!is_met(1));
+    ck_assert_uint_eq(COUNTER(other_cluster), 1);
+}
+
 static const struct {
     uint32_t name;
     uint16_t type;

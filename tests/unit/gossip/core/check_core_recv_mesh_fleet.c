@@ -38,13 +38,13 @@ TEST(a_sender_with_the_id_of_a_placeholder_is_no_member)
 
     hello(l, HS_MSG_PING);
     fail_message_arrives(l, 1);
-    ck_assert_uint_eq(script.notes[HS_NOTE_BAD_SENDER], 1);
+    ck_assert_uint_eq(COUNTER(unknown_type), 1);
     add_record(PEER);
     mesh_frame(l, 0);
     ck_assert(!is_listed(PEER));
     frame_arrives(l, hs_wire_build_publish(s.frame, HS_MSG_PUBLISH, &p, true));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 0);
-    ck_assert(!is_up(l));
+    ck_assert_uint_eq(COUNTER(unknown_type), 2);
 }
 
 TEST(a_probe_cannot_introduce_a_member)

@@ -57,7 +57,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
     core_succession_request(c, ix);
     c->election.rival_epoch = epoch > c->election.rival_epoch ? epoch : c->election.rival_epoch;
     /* A small cluster keeps the timing of Redis, but a switchover would time out before a retry. */
-    if (core_mode(c) == MODE_FULL_MESH && c->manual.end_at == 0)
+    if (!c->mesh.is_sparse && !core_digests(c) && c->manual.end_at == 0)
         return;
     if (c->election.phase == ELECTION_ASKED && epoch >= c->election.epoch &&
         c->now.mono.ms - c->election.sent_at < RETRY_MS / 2)

@@ -1,4 +1,4 @@
-/* lifecycle.c - the decisions of the life cycle. fleet.c and recv_fleet.c carry them out. */
+/* lifecycle.c - the decisions of the life cycle. fleet.c and recv_life.c carry them out. */
 #include "lifecycle.h"
 
 enum {

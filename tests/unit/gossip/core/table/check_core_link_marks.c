@@ -29,10 +29,9 @@ static bool has_marks(uint16_t type)
 
     ck_assert(hs_wire_marks(frame).is_hearsay);
     /* Without these marks, 2.0.0 refuses the sender. */
-    if (is_unfolded)
-        ck_assert(frame[HS_OFF_READS_FOLDED] == 1 && frame[HS_OFF_READS_ASKS] == 1);
-    else
-        ck_assert((frame[HS_OFF_FOLDED] & 0x40) != 0);
+    ck_assert(!is_unfolded || frame[HS_OFF_READS_FOLDED] == 1);
+    if ((hs_wire_marks(frame).abilities & HS_ABLE_STREAMS) != 0)
+        ck_assert(is_unfolded ? frame[HS_OFF_READS_ASKS] == 1 : (frame[HS_OFF_FOLDED] & 0x40) != 0);
     return is_unfolded;
 }
 

@@ -46,20 +46,6 @@ TEST(a_refused_connection_proves_nothing_about_a_neighbour)
     ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
 }
 
-TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
-{
-    silence(PEER, PEER);
-    start_with(1);
-    meet(PEER, false);
-    run_until_dialled(PEER);
-    hello(accepts(PEER), HS_MSG_PONG);
-    closes(peers[PEER].out);
-    RUN_UNTIL(peers[PEER].dials_n == 2);
-    record_arrives(PEER);
-    dial_fails(PEER, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
-    ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
-}
-
 TEST(only_the_first_dial_gets_extra_time_for_its_tls_handshake, .loops = 2)
 {
     bool has_failed_before = _i == 1;

@@ -185,6 +185,36 @@ TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour)
     ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 0);
 }
 
+TEST(a_meet_is_repeated_for_a_node_timeout, .loops = 2)
+{
+    bool starts_in_time = _i == 1;
+
+    peers[SEED].host = HOST_REFUSES;
+    start_with(0);
+    meet(SEED, false);
+    run(TIMEOUT_MS - BEAT_MS);
+    ck_assert_uint_gt(peers[SEED].dials_n, 5);
+    if (starts_in_time)
+        peers[SEED].host = HOST_ANSWERS;
+    run(2 * BEAT_MS);
+    ck_assert_int_eq(is_listed(SEED), starts_in_time);
+    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], starts_in_time);
+    ck_assert_uint_eq(script.notes[HS_NOTE_MEET_UNANSWERED], !starts_in_time);
+    ck_assert_uint_eq(view()->nodes_n, 1U + starts_in_time);
+}
+
+TEST(meets_beyond_the_limit_of_attempts_wait_for_their_turn)
+{
+    enum { MET = 3 * ATTEMPTS_MAX };
+
+    start_with(0);
+    for (uint32_t i = 1; i <= MET; i++)
+        meet(i, false);
+    run(BEAT_MS);
+    for (uint32_t i = 1; i <= MET; i++)
+        ck_assert(is_listed(i) && peers[i].got[HS_MSG_MEET] == 1);
+}
+
 TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)
 {
     silence(SEED, SEED);

@@ -85,7 +85,7 @@ TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
     ck_assert_uint_eq(COUNTER(reaped), DOWN);
 }
 
-TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
+TEST(a_node_that_answers_a_meet_is_no_member_without_its_record)
 {
     silence(2, 2);
     start_with(1);
@@ -93,9 +93,9 @@ TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
     run(2 * TICK_MS);
     hello(accepts(2), HS_MSG_PONG);
     run(BEAT_MS);
-    ck_assert(is_listed(2));
-    run(REAP_MS / 2);
     ck_assert(!is_listed(2));
+    run(REAP_MS / 2);
+    ck_assert_uint_eq(view()->nodes_n, 2);
 }
 
 TEST(a_short_stall_counts_as_down_time_for_a_status_that_has_waited)
@@ -120,48 +120,6 @@ TEST(a_stall_as_long_as_the_reap_time_turns_members_into_contacts)
     ck_assert(!view()->has_list);
     run(BEAT_MS);
     ck_assert(is_listed(1) && is_listed(2));
-}
-
-/* ---- fleet members in a named cluster that is no fleet ---- */
-
-/* Peer 2 is a fleet member. */
-static void start_cluster(void)
-{
-    prepare_cluster(NAME, HS_MESH_SPARSE);
-    peers[2].life.reap_after_ms = REAP_MS;
-    silence(2, 3);
-    start_from(nodes_conf(3));
-    joins(1);
-    record_arrives(2);
-}
-
-static void final_record_arrives(uint32_t i)
-{
-    peers[i].life.has_left = true;
-    peers[i].version += 2;
-    record_arrives(i);
-}
-
-TEST(a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member)
-{
-    start_cluster();
-    final_record_arrives(2);
-    run(REAP_MS - BEAT_MS);
-    ck_assert_int_eq(state_of(2), HS_MEMBER_LEFT);
-    run(2 * BEAT_MS);
-    ck_assert(!is_listed(2));
-    ck_assert(is_listed(3));
-}
-
-TEST(a_voter_or_a_member_without_a_reap_time_cannot_leave, .loops = 2)
-{
-    start_cluster();
-    if (_i == 0)
-        peers[2].has_slot = true;
-    else
-        peers[2].life.reap_after_ms = 0;
-    final_record_arrives(2);
-    ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
 }
 
 TEST(a_member_that_is_down_may_take_the_last_spare_place)

@@ -1,4 +1,4 @@
-/* recv_fleet.c - what headers, records and statuses mean for the life cycle. */
+/* recv_life.c - what headers, records and statuses mean for the life cycle. */
 #include "fleet/fleet_calls.h"
 
 /* A leaving node relays for this long after the acknowledgement, because its neighbours may be

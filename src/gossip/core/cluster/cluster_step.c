@@ -1,4 +1,4 @@
-/* step.c - the protocol of a cluster node: its start, and what each event does.
+/* cluster_step.c - the protocol of a cluster node: its start, and what each event does.
  *
  * A cluster grows through three modes. It begins with Redis's protocol: a link to each node, and
  * random gossip. Then a hash replaces the gossip that a peer knows (digest/). At last, a few

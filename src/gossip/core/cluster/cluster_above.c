@@ -1,4 +1,4 @@
-/* above.c - how a cluster node answers the table and the overlay (struct above). */
+/* cluster_above.c - how a cluster node answers the table and the overlay (struct above). */
 #include "cluster/calls.h"
 
 static void member_added(struct hs_core *c, uint16_t ix, uint32_t rank)

@@ -1,4 +1,4 @@
-/* recv_mesh.c - a member's mesh frame: a heartbeat, and items (common/items.c). */
+/* recv_items.c - a member's mesh frame: a heartbeat, and items (common/items.c). */
 #include "fleet/fleet_calls.h"
 
 /* A fleet reads a member's texts from its record. Only a member's first record may be paced. */

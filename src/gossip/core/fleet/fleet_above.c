@@ -1,4 +1,4 @@
-/* above.c - how a fleet member answers the table and the overlay (struct above). */
+/* fleet_above.c - how a fleet member answers the table and the overlay (struct above). */
 #include "fleet/fleet_calls.h"
 
 static void member_added(struct hs_core *c, uint16_t ix, uint32_t rank)

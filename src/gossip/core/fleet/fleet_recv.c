@@ -1,13 +1,15 @@
-/* recv.c - admits the sender of a frame, and dispatches the frame by type.
+/* fleet_recv.c - admits the sender of a frame, and dispatches the frame by type.
  *
  * A link starts with a hello (hello.c). All later frames belong to the overlay.
  */
 #include "fleet/fleet_calls.h"
 
 /* A member answers a stranger with the fleet's mark. In 2.0.0, some requests lack that mark, so the
- * peer's record has the last word (recv_mesh.c). */
+ * peer's record has the last word (recv_items.c). */
 static bool may_be_member(const struct hs_core *c, const struct link *link, const struct message *m)
 {
+    if (m->view->frame[HS_OFF_MODE] == HS_MODE_MONITOR)
+        return false;
     if (link->outbound && is_join_attempt(c, link->node))
         return (m->view->frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
     return hs_wire_marks(m->view->frame).mesh == HS_MESH_SPARSE;
@@ -18,7 +20,7 @@ static enum admission judge_header(struct hs_core *c, const struct link *link,
 {
     if (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != c->conf.cluster_name)
         return REFUSED_NAME;
-    if (hs_wire_id_is_anonymous(m->sender) || !may_be_member(c, link, m))
+    if (!may_be_member(c, link, m))
         return REFUSED_KIND;
     if (c->fleet.is_stopping)
         return core_is_banned(c, m) ? REFUSED_QUIETLY : ADMITTED;
@@ -49,7 +51,7 @@ static bool admits(struct hs_core *c, struct hs_link l, const struct message *m)
 static bool is_probe(const struct hs_core *c, const struct link *link, const struct message *m)
 {
     return m->type == HS_MSG_PING && !link->outbound && hs_wire_id_is_anonymous(m->sender) &&
-           hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
+           !may_be_member(c, link, m) && hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
 }
 
 /* A node that joins is no stranger, unless it is banned or has this node's ID. */

@@ -1,4 +1,4 @@
-/* step.c - the protocol of a fleet member: its start, and what each event does. */
+/* fleet_step.c - the protocol of a fleet member: its start, and what each event does. */
 #include "fleet/fleet_calls.h"
 
 enum { BEATS = 3 }; /* heartbeat periods per node timeout, which is short */

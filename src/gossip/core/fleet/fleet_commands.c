@@ -1,4 +1,4 @@
-/* commands.c - executes a fleet member's commands. It refuses those on slots and roles. */
+/* fleet_commands.c - executes a fleet member's commands. It refuses those on slots and roles. */
 #include "fleet/fleet_calls.h"
 
 static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *conf)
@@ -15,7 +15,7 @@ static enum hs_cmd_err meet(struct hs_core *c, const struct hs_cmd_meet *m)
 {
     enum hs_cmd_err err = core_check_meet(c, m);
 
-    if (err == HS_CMD_OK && !c->fleet.is_stopping)
+    if (err == HS_CMD_OK && !m->is_automatic && !c->fleet.is_stopping)
         core_life_event(c, LIFE_MEET);
     if (err != HS_CMD_OK || core_is_departing(c))
         return err;

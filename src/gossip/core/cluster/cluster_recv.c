@@ -1,4 +1,4 @@
-/* recv.c - identifies the sender of a frame, and dispatches the frame by type. */
+/* cluster_recv.c - identifies the sender of a frame, and dispatches the frame by type. */
 #include "cluster/calls.h"
 
 static void dispatch(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)

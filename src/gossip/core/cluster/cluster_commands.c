@@ -1,4 +1,4 @@
-/* commands.c - executes a cluster node's commands. Slot commands are in slot_commands.c. */
+/* cluster_commands.c - executes a cluster node's commands. Slot commands are in slot_commands.c. */
 #include "cluster/calls.h"
 
 static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *conf)
