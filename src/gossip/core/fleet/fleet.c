@@ -63,7 +63,7 @@ void core_fleet_leave(struct hs_core *c, bool is_stopping)
         f->stops_in_service = is_stopping && !core_is_departing(c);
     }
     f->is_stopping = f->is_stopping || is_stopping;
-    f->is_reset = false;
+    f->is_reset = c->own.has_signed_off = false;
     core_life_event(c, LIFE_LEAVE);
     core_tree_command(c, &(struct hs_cmd){.type = HS_CMD_FLUSH});
 }
@@ -153,6 +153,7 @@ static void finish_leave(struct hs_core *c)
         return;
     c->fleet.is_leave_confirmed = c->mesh.confirmed_version >= c->mesh.entries[SELF].version ||
                                   (is_last_member(c) && fleet_awaited_n(c) == 0);
+    c->own.has_signed_off = c->fleet.is_leave_confirmed && !hs_rights_of(c->fleet.standing).is_apart;
     core_life_event(c, LIFE_RELEASED);
     core_note(c, HS_NOTE_LEFT, HS_NIL, c->own.grace_ms != 0 ? SELF : HS_NIL, c->own.grace_ms);
     core_act(c, HS_ACT_LEFT);

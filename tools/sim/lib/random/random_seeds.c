@@ -41,8 +41,8 @@ static uint32_t put_fault(struct writer *w, uint32_t host)
     return 0;
 }
 
-/* Only the first of two steps wipes a host. A member that nobody hears loses messages without a
- * report if it then takes a new ID, or restarts twice (docs/guides/broadcast.md). */
+/* Only the first step wipes a host. A member that nobody hears loses messages without a report if
+ * it then takes a new ID (docs/guides/broadcast.md). */
 static void put_round(struct writer *w)
 {
     static const char *const verbs[] = {"restart", "break", "upgrade", "wipe"};
@@ -51,7 +51,7 @@ static void put_round(struct writer *w)
     pass(w, 1000);
     uint32_t usurped_n = put_fault(w, host);
 
-    for (uint32_t step = 0, n = 1 + writer_below(w, 2); step < n; step++) {
+    for (uint32_t step = 0, n = 1 + writer_below(w, 4); step < n; step++) {
         uint32_t verb = step == 0 && writer_below(w, 2) == 0 ? 3 : writer_below(w, 3);
         if (host < usurped_n || writer_below(w, 3) == 0)
             host = usurped_n + writer_below(w, w->nodes - usurped_n);

@@ -9,8 +9,8 @@
  * - A publisher fails: a member with an open stream leaves the answers, as `fail` or after a
  *   silence without a verdict. A stream that arrives after the verdict counts too.
  * - A publisher returns. The first message of a process saves hearsayStream with the count 0, and a
- *   clean stop replaces that mark. The next process's record says which of the two it has found. If
- *   it has found neither, each member checks for an open stream.
+ *   stop that the fleet has heard replaces that mark. The next process's record says which of the
+ *   two it has found. If it has found neither, each member checks for an open stream.
  * - This member is cut off or unjoined (own_standing.c).
  * - Two sides meet again: the first member returns that this node has reaped while it was cut off
  *   or stalled.

@@ -237,14 +237,19 @@ struct hs_topo_stream core_tree_open_stream(const struct hs_core *c)
                                                                 : 0};
 }
 
+/* A stream stays open if the fleet has not heard its end. A saved position would not do, because
+ * the next process's stream replaces it. */
 struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
 {
     const struct tree *t = c->mesh.tree;
     const struct stream *s = t == NULL ? NULL : tree_stream_find(t, tree_key_of(c, SELF));
     int64_t ahead_ms = c->now.wall.ms - c->now.mono.ms;
 
+    if (core_may_have_clones(c) && !c->own.has_signed_off &&
+        (s != NULL || c->own.predecessor == HS_PREDECESSOR_INTERRUPTED))
+        return (struct hs_topo_stream){.incarnation = s != NULL ? s->incarnation : 1};
     if (s == NULL || c->now.mono.ms - s->active_at >= REMEMBER_MS)
-        return core_may_have_clones(c) ? core_tree_open_stream(c) : (struct hs_topo_stream){0};
+        return (struct hs_topo_stream){0};
     return (struct hs_topo_stream){.incarnation = s->incarnation,
                                    .messages_n = s->next,
                                    .first_ms = (uint64_t)later(s->born_at + ahead_ms, 0),
