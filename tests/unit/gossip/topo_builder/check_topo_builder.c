@@ -266,8 +266,8 @@ TEST(every_topology_lists_the_instances_that_the_core_has, .loops = 3)
     struct hs_prng prng;
     hs_prng_seed(&prng, (uint64_t)_i);
     core.is_fleet = _i > 0;
-    for (uint32_t k = 0; k < VERSIONS; k++)
-        fetching_add(builder, versions[k]);
+    for (uint32_t k = 0; k < VERSIONS; k++) /* which stores them */
+        hs_fetcher_announce(fetcher, clocks.mono, &(struct hs_offer){.definitions = versions[k]});
     for (uint32_t i = 0; i < MEMBERS; i++)
         chosen[i] = VERSIONS;
     for (uint32_t round = 0; round < 300; round++) {
