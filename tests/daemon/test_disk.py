@@ -182,4 +182,4 @@ class FleetDisk(FleetCase):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=2)

@@ -58,6 +58,7 @@ class Footprint(lib.Case):
         needed, errors = status(self.member().start().process.pid, "VmData"), []
         for kib in range(needed - 12 * KIB, needed, KIB // 2):
             node = self.member(preexec_fn=with_limit(resource.RLIMIT_DATA, kib * KIB))
+            node.awaits_founding = False
             try:
                 node.start().kill()
             except StartFailed as error:

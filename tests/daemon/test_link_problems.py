@@ -104,4 +104,4 @@ class Conditions(Hosts):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=2)

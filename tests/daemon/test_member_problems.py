@@ -94,4 +94,4 @@ class OtherMembers(Hosts):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=2)

@@ -64,7 +64,8 @@ class Names(FleetCase):
         second.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
         second.call("CONFIG", "RESETSTAT")
         first.start("--fleet", "prod", "--cluster-admit-unnamed", "yes")
-        self.wait(lambda: re.search(r"pong_sent:([2-9]|\d\d)", second.call("CLUSTER", "INFO")))
+        self.wait(lambda: re.search(r"core_other_cluster:([2-9]|\d\d)",
+                                    second.call("INFO", "hearsay")))
         self.assertEqual([len(states(first)), len(states(second))], [1, 1])
 
     def test_a_member_from_the_file_is_not_ok_until_it_is_heard(self):
@@ -209,4 +210,4 @@ class Keys(FleetCase):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=2)

@@ -408,4 +408,4 @@ class Start(Files):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=3)

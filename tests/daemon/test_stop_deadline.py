@@ -129,4 +129,4 @@ class InlineStops(Stops):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=2)

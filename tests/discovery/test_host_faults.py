@@ -316,4 +316,4 @@ class Files(ConsulCase):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=3)

@@ -145,4 +145,4 @@ class Restart(DiscoveryCase):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=2)

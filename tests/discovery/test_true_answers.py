@@ -179,4 +179,4 @@ class TrueAnswers(ConsulCase):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=2)

@@ -143,11 +143,14 @@ class Node(lib.Server):
         self.more = more
         return super().start()
 
+    awaits_founding = True
+
     def is_up(self):
         """The founder of a fleet is up once its wait has ended."""
         log = self.read_log()
         return "Ready to accept connections:" in log and (
-            "has no seeds, and knows no" not in log or "has the member list." in log)
+            not self.awaits_founding or "has no seeds, and knows no" not in log
+            or "has the member list." in log)
 
     def conf(self, name="nodes.conf"):
         with open(os.path.join(self.dir, name), encoding="utf-8") as f:
