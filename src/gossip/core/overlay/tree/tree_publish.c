@@ -244,9 +244,10 @@ struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
     const struct tree *t = c->mesh.tree;
     const struct stream *s = t == NULL ? NULL : tree_stream_find(t, tree_key_of(c, SELF));
     int64_t ahead_ms = c->now.wall.ms - c->now.mono.ms;
+    bool has_published = t != NULL && own_stream(t) != NULL;
 
     if (core_may_have_clones(c) && !c->own.has_signed_off &&
-        (s != NULL || c->own.predecessor == HS_PREDECESSOR_INTERRUPTED))
+        (has_published || c->own.predecessor == HS_PREDECESSOR_INTERRUPTED))
         return (struct hs_topo_stream){.incarnation = s != NULL ? s->incarnation : 1};
     if (s == NULL || c->now.mono.ms - s->active_at >= REMEMBER_MS)
         return (struct hs_topo_stream){0};
