@@ -84,8 +84,14 @@ class Signals(FleetCase):
     def test_the_units_reload_signals_an_older_process(self):
         older = self.stand_in("trap 'exit 7' HUP")
         code, said = self.reload(older)
-        self.assertEqual((code, older.wait(30)), (0, 7))
+        self.assertEqual((code, older.wait(30)), (2, 7))
         self.assertIn("reports no outcome", said)
+
+    def test_a_reload_signals_no_other_program(self):
+        other = self.spawn("sleep", "60")
+        code, said = self.reload(other)
+        self.assertEqual((code, other.poll()), (2, None))
+        self.assertIn("is not a running hearsayd", said)
         for pid in "0", "-1", "":
             self.assertEqual(run("--reload", pid)[0], 1)
 

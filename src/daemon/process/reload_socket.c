@@ -6,6 +6,8 @@
  */
 #include "daemon_int.h"
 
+#include "hearsay/file.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -82,22 +84,32 @@ static int await_outcome(int fd, pid_t pid)
     return DAEMON_BAD_CONF;
 }
 
+/* SIGHUP ends most other programs. */
+static bool is_hearsayd(pid_t pid)
+{
+    char path[32], name[32];
+    snprintf(path, sizeof(path), "/proc/%ld/comm", (long)pid);
+    return hs_file_read(path, name, sizeof(name)) == sizeof("hearsayd") &&
+           memcmp(name, "hearsayd\n", sizeof("hearsayd")) == 0;
+}
+
 int daemon_ask_for_reload(pid_t pid)
 {
     struct sockaddr_un a;
     socklen_t n = address_of(pid, &a);
-    int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0), code = DAEMON_OK;
+    int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0), code = DAEMON_REFUSED;
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &(struct timeval){.tv_sec = 1}, sizeof(struct timeval));
     int err = fd >= 0 && connect(fd, (struct sockaddr *)&a, n) == 0 ? 0 : errno;
     bool is_silent = err == ECONNREFUSED || (err == 0 && peer_of(fd).pid != pid);
-    if (kill(pid, SIGHUP) != 0) {
+    if (is_silent && !is_hearsayd(pid))
+        fprintf(stderr, "hearsayd: process %ld is not a running hearsayd.\n", (long)pid);
+    else if (kill(pid, SIGHUP) != 0)
         fprintf(stderr, "hearsayd: cannot signal process %ld: %s.\n", (long)pid, strerror(errno));
-        code = DAEMON_REFUSED;
-    } else if (is_silent) {
-        printf("Sent SIGHUP. Process %ld reports no outcome; see its log.\n", (long)pid);
-    } else {
+    else if (is_silent)
+        fprintf(stderr, "hearsayd: sent SIGHUP, but process %ld reports no outcome; see its log.\n",
+                (long)pid);
+    else
         code = await_outcome(fd, pid);
-    }
     if (fd >= 0)
         close(fd);
     return code;
