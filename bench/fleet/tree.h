@@ -40,7 +40,7 @@ struct tree_peer {
     struct edge *edges; /* by stream; NULL: the entry is free */
     uint32_t place, process;
     struct link *link; /* on which the peer sends, or NULL */
-    bool has_paths;    /* the target has sent HS_TREE_READS_PATHS */
+    bool has_paths;    /* the target has sent a tree frame */
     bool owes_reset, owes_digest, is_urgent;
     uint32_t in_flight, received;       /* bytes of runs that are not acknowledged yet */
     struct hs_ask_id target_streams[2]; /* the next message and the next count of the target */

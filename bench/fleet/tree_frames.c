@@ -5,8 +5,8 @@
 
 void peer_flush(struct fleet *f, struct tree_peer *p)
 {
-    uint8_t flags = HS_TREE_READS_PATHS | HS_TREE_KEY_SUMS | (p->has_paths ? HS_TREE_PATHS : 0) |
-                    (p->owes_reset ? HS_TREE_RESET : 0);
+    uint8_t flags =
+        HS_TREE_KEY_SUMS | (p->has_paths ? HS_TREE_PATHS : 0) | (p->owes_reset ? HS_TREE_RESET : 0);
     uint8_t *frame = p->is_urgent && p->link != NULL ? link_room(f, p->link, p->frame_len) : NULL;
 
     if (frame != NULL) {

@@ -149,7 +149,7 @@ static void read_tree_frame(struct fleet *f, struct tree_peer *p, const struct h
     uint8_t flags = v->frame[HS_OFF_TREE_FLAGS];
     uint32_t off = HS_TREE_HDR_LEN;
 
-    if ((flags & HS_TREE_READS_PATHS) != 0 && !p->has_paths) {
+    if (!p->has_paths) {
         peer_flush(f, p); /* a frame has one format */
         p->has_paths = true;
     }

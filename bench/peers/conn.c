@@ -219,8 +219,7 @@ void conn_send_leaf(struct worker *w, struct conn *c, struct hs_announcement *a)
 
     if (m == NULL)
         return;
-    hs_wire_finish_tree(frame, leaf->received,
-                        HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS | HS_TREE_PATHS, len);
+    hs_wire_finish_tree(frame, leaf->received, HS_TREE_KEY_SUMS | HS_TREE_PATHS, len);
     memcpy(leaf->frames[m - c->out], frame, len);
     leaf->received = 0;
 }

@@ -23,14 +23,13 @@ enum {
 
 /* The flags of a tree frame. */
 enum {
-    HS_TREE_RESET = 1,        /* the sender has forgotten the state of this link */
-    HS_TREE_WANTED = 2,       /* the sender has chosen the receiver, a direct member, as a peer */
-    HS_TREE_RECEIVING = 4,    /* a long frame from the receiver is still arriving */
-    HS_TREE_KEY_SUMS = 8,     /* always set: announcements to the parent end with key_sum */
-    HS_TREE_READS_PATHS = 16, /* always set: 1.10.0 waits for it before HS_TREE_PATHS */
-    HS_TREE_PATHS = 32,       /* announcements end with a path, or are short */
-    HS_TREE_FULL = 64,        /* the sender has no room for the receiver, and ignores its frames */
-    HS_TREE_SUPPLIED = 128,   /* the sender hears of minor streams in its own zone */
+    HS_TREE_RESET = 1,      /* the sender has forgotten the state of this link */
+    HS_TREE_WANTED = 2,     /* the sender has chosen the receiver, a direct member, as a peer */
+    HS_TREE_RECEIVING = 4,  /* a long frame from the receiver is still arriving */
+    HS_TREE_KEY_SUMS = 8,   /* always set: announcements to the parent end with key_sum */
+    HS_TREE_PATHS = 32,     /* announcements end with a path, or are short */
+    HS_TREE_FULL = 64,      /* the sender has no room for the receiver, and ignores its frames */
+    HS_TREE_SUPPLIED = 128, /* the sender hears of minor streams in its own zone */
 };
 
 /* The flags of an announcement. */

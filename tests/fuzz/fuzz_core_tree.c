@@ -101,7 +101,7 @@ static void send_announcement(uint32_t k, const uint8_t *in)
                                 .lows = {in[7] % 16U, in[7] / 16U, UINT64_MAX, in[6]},
                                 .path = (uint32_t)in[6] << (in[7] % 32U),
                                 .has_path = (in[4] & 0x80) != 0};
-    uint32_t path_flags = a.has_path ? HS_TREE_READS_PATHS | HS_TREE_PATHS : 0;
+    uint32_t path_flags = a.has_path ? HS_TREE_PATHS : 0;
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &a);
 
     hs_wire_finish_tree(frame, in[7] * 8192U,

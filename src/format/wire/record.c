@@ -18,7 +18,6 @@ enum {
     R_SLOTS_LEN = 76,
     R_SLOTS = 78,
     RANGE_LEN = 4,
-    MFLAG_READS_ASKS = 0x80, /* without it, 1.10.0 reports the member as `unsupported` */
 };
 
 _Static_assert((int)R_SLOTS == (int)HS_RECORD_FIXED_LEN, "the slots follow the fixed fields");
@@ -101,7 +100,6 @@ uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
     hs_put64(dst + R_OFFSET, hs_get64(pong + HS_OFF_OFFSET));
     hs_put16(dst + R_FLAGS, hs_get16(pong + HS_OFF_FLAGS));
     dst[R_MFLAGS] = r->is_forced ? HS_MFLAG_FORCEACK : 0;
-    dst[R_MFLAGS] |= pong[HS_OFF_READS_ASKS] == 1 ? MFLAG_READS_ASKS : 0;
     hs_put64(dst + R_CONFIG_EPOCH, hs_get64(pong + HS_OFF_CONFIG_EPOCH));
     hs_put64(dst + R_OWN_EPOCH, r->own_epoch);
     hs_put64(dst + R_ASK_EPOCH, r->ask_epoch);

@@ -9,7 +9,6 @@ enum {
     RUN_COUNT = 40,
     RUN_FLAGS = 42,
     RUN_MARKED = 1,
-    RUN_SOLE_COPY = 2, /* always set, or 1.10.0 with `cluster-mesh full` drops the messages */
     RUN_LAG_SHIFT = 2, /* the upper flag bits hold the batch's end position minus `stable` */
     A_FLAGS = 0,
     A_KEY = 1,
@@ -75,8 +74,7 @@ uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
     hs_put64(dst + HS_OFF_RUN_INCARNATION, run->incarnation);
     hs_put64(dst + RUN_FIRST, run->first);
     hs_put16(dst + RUN_COUNT, run->messages_n);
-    hs_put16(dst + RUN_FLAGS,
-             (uint16_t)(lag << RUN_LAG_SHIFT | (run->is_marked ? RUN_MARKED : 0) | RUN_SOLE_COPY));
+    hs_put16(dst + RUN_FLAGS, (uint16_t)(lag << RUN_LAG_SHIFT | (run->is_marked ? RUN_MARKED : 0)));
     return len;
 }
 

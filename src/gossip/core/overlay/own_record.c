@@ -13,7 +13,6 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
     uint16_t ext_n = (uint16_t)(c->ext.common_n + c->ext.client_n + 1);
 
     memcpy(pong, c->hdr, HS_HDR_LEN);
-    pong[HS_OFF_READS_ASKS] = 1;
     memcpy(pong + HS_HDR_LEN, c->ext.bytes, ext_len);
     if (core_has_tags_to_put(c)) {
         ext_len += core_tags_put(c, pong + HS_HDR_LEN + ext_len);

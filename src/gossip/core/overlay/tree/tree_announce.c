@@ -151,7 +151,7 @@ static void send_frame(struct hs_core *c, uint32_t peer, uint8_t *frame, uint32_
     struct tree *t = c->mesh.tree;
     struct tree_peer *p = &t->peers[peer];
     uint32_t bit = peer_bit(peer), acknowledged = t->has_backlog ? 0 : p->received;
-    uint8_t flags = HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS | (p->owes_reset ? HS_TREE_RESET : 0);
+    uint8_t flags = HS_TREE_KEY_SUMS | (p->owes_reset ? HS_TREE_RESET : 0);
 
     flags |= (t->chosen & bit) != 0 ? HS_TREE_WANTED : 0;
     flags |= p->owes_receiving ? HS_TREE_RECEIVING : 0;

@@ -124,7 +124,6 @@ void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n)
 
     c->mesh.tree->sources[STREAM_MESSAGES].is_shared = true;
     for (uint32_t i = 0; i < n; i++, frames += hs_get32(frames + HS_OFF_TOTLEN)) {
-        frames[HS_OFF_MESH] = HS_MESH_SPARSE; /* or 1.10.0 delivers the message twice */
         hs_put64(frames + HS_OFF_PUBLISH_INCARNATION, s->incarnation);
         hs_put64(frames + HS_OFF_PUBLISH_END, s->next - n + i + 1);
     }

@@ -86,7 +86,7 @@ static void sends_digest(uint32_t k, const struct stream_digest *digest)
     }
     a = (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = digest->idle, .has_path = true};
     len += hs_wire_put_announcement(s.frame + len, &a);
-    hs_wire_finish_tree(s.frame, 0, HS_TREE_READS_PATHS | HS_TREE_PATHS, len);
+    hs_wire_finish_tree(s.frame, 0, HS_TREE_PATHS, len);
     solo_frame(&s, link_of(k), len);
 }
 

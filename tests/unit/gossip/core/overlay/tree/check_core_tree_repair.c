@@ -34,7 +34,7 @@ TEST(a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again)
     holds(PEERS, 0, 1);
     ck_assert_uint_eq(tree()->streams_n, 0);
     mesh_frame(link_of(PEERS), HS_MESH_NEIGHBOUR);
-    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS);
+    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS);
 }
 
 TEST(a_run_that_cannot_be_delivered_is_requested_again)

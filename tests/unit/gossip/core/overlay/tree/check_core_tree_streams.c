@@ -151,7 +151,7 @@ TEST(a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour)
     run_arrives(0, 0, 1, 1);
     solo_tick(&s, REMEMBER_MS);
     connect_peer(PEERS);
-    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS);
+    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_KEY_SUMS);
     ck_assert_uint_eq(announced_to(PEERS).key, 0);
 }
 

@@ -83,7 +83,7 @@ static inline void pass_calm_ms(int64_t ms)
 }
 
 /* The flags of every tree frame of a peer that has read a tree frame of the core. */
-enum { USUAL_FLAGS = HS_TREE_KEY_SUMS | HS_TREE_READS_PATHS | HS_TREE_PATHS };
+enum { USUAL_FLAGS = HS_TREE_KEY_SUMS | HS_TREE_PATHS };
 
 static inline uint32_t put_announcement(uint8_t *dst, struct hs_announcement a)
 {
