@@ -66,7 +66,7 @@ class Message(unittest.TestCase):
             with self.subTest(name):
                 self.assertRegex(code("src/format/wire/check.c"), rf"{name}\b")
                 self.assertIn(number, (lib.ROOT / "docs/internals/protocol.md").read_text())
-                self.assertRegex(code("src/gossip/core/recv.c"), rf"{name}\b")
+                self.assertRegex(code("src/gossip/core/common/frames.c"), rf"{name}\b")
 
 
 if __name__ == "__main__":

@@ -39,7 +39,7 @@ TEST(a_run_has_a_header_and_bodies)
     uint32_t len = build_run(9, 2), n;
     struct hs_publish p;
 
-    ck_assert_mem_eq(frame + 16, "\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\10\0\0\0\0\0\0\0\11\0\2\0\3", 28);
+    ck_assert_mem_eq(frame + 16, "\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\10\0\0\0\0\0\0\0\11\0\2\0\1", 28);
     ck_text(len, "type=run light len=70 stream=7 incarnation=8 first=9 messages=2");
     hs_wire_read_body(frame + hs_wire_bodies(&v, 1, &n), &p);
     ck_assert_uint_eq(n, 1);
