@@ -193,8 +193,8 @@ struct own {
     uint32_t grace_ms;
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
     enum hs_predecessor predecessor;
-    bool has_joined;         /* so a member has heard of the predecessor */
-    bool has_signed_off;     /* the fleet has heard the final record, and so the end of the stream */
+    bool has_joined;     /* so a member has heard of the predecessor */
+    bool has_signed_off; /* the fleet has heard the final record, and so the end of the stream */
     uint32_t former_process; /* before this process found itself copied, or 0 */
     bool is_copied;          /* that finding is new; handled at the end of the step */
     struct hs_node_id inviter;

@@ -153,7 +153,8 @@ static void finish_leave(struct hs_core *c)
         return;
     c->fleet.is_leave_confirmed = c->mesh.confirmed_version >= c->mesh.entries[SELF].version ||
                                   (is_last_member(c) && fleet_awaited_n(c) == 0);
-    c->own.has_signed_off = c->fleet.is_leave_confirmed && !hs_rights_of(c->fleet.standing).is_apart;
+    c->own.has_signed_off =
+        c->fleet.is_leave_confirmed && !hs_rights_of(c->fleet.standing).is_apart;
     core_life_event(c, LIFE_RELEASED);
     core_note(c, HS_NOTE_LEFT, HS_NIL, c->own.grace_ms != 0 ? SELF : HS_NIL, c->own.grace_ms);
     core_act(c, HS_ACT_LEFT);

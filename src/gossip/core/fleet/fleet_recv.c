@@ -51,7 +51,8 @@ static bool admits(struct hs_core *c, struct hs_link l, const struct message *m)
 static bool is_probe(const struct hs_core *c, const struct link *link, const struct message *m)
 {
     return m->type == HS_MSG_PING && !link->outbound && hs_wire_id_is_anonymous(m->sender) &&
-           !may_be_member(c, link, m) && hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
+           !may_be_member(c, link, m) &&
+           hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
 }
 
 /* A node that joins is no stranger, unless it is banned or has this node's ID. */

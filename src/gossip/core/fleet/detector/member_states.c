@@ -327,8 +327,8 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         fleet_member_event(c, ix, MEMBER_WAS_DOWN);
         fleet_suspect(c, ix, c->now.mono.ms - status->down_ms);
     } else {
-        bool was_lost_before = m->state == MEMBER_KEPT && status != NULL &&
-                               status->down_ms >= c->conf.node_timeout_ms;
+        bool was_lost_before =
+            m->state == MEMBER_KEPT && status != NULL && status->down_ms >= c->conf.node_timeout_ms;
 
         fleet_revive(c, ix);
         if (was_lost_before) /* or the census would count it among the next losses */
