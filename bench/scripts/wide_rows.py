@@ -98,7 +98,7 @@ PUT /v1/agent/check/update/beat {"Status": "passing", "Output": "fine $n"}
 RESP HEARSAY REPORT beat passing fine
 RESP HEARSAY CHECKS
 hearsayctl checks
-hearsayctl probe beat --interval 1ms -- sh -c 'ls -l /proc/$$PPID/fd | grep socket && kill $$PPID'
+hearsayctl probe beat --interval 1ms -- sh -c 'find /proc/$$PPID/fd -lname so* -exec kill $$PPID \;'
 GET /v1/agent/self
 GET /v1/agent/members
 GET /v1/agent/services
