@@ -65,7 +65,7 @@ bool hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k)
 /* The directives of the newest keys, from hs_alloc(), and the number of those keys. */
 static struct hs_conf *copy_conf(struct hs_tls *t, uint64_t *number)
 {
-    struct hs_conf *conf = hs_alloc(sizeof(*conf));
+    struct hs_conf *conf = hs_reserve(sizeof(*conf));
     if (conf == NULL)
         return NULL;
     hs_lock_take(t->lock);

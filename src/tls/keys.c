@@ -250,7 +250,7 @@ struct hs_tls_keys *hs_tls_load_any(const struct hs_conf *conf, char *why, size_
     why[0] = '\0';
     if (!is_complete(conf, &to))
         return NULL;
-    struct hs_tls_keys *k = hs_alloc(sizeof(*k));
+    struct hs_tls_keys *k = hs_reserve(sizeof(*k));
     bool ok = k != NULL || say(&to, "no memory for TLS");
     if (ok)
         hs_conf_copy(&k->conf, conf);

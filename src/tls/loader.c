@@ -72,7 +72,7 @@ static void drop_finished(struct hs_tls_loader *l)
 static int start(struct hs_tls_loader *l, const struct hs_conf *conf, void (*done)(void *ctx),
                  void *ctx)
 {
-    struct load *load = hs_alloc(sizeof(*load));
+    struct load *load = hs_reserve(sizeof(*load));
     if (load == NULL)
         return -ENOMEM;
     load->job = (struct hs_job){.name = "keys", .run = run, .notify = notify, .fini = free_keys};

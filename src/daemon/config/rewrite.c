@@ -11,7 +11,7 @@ bool daemon_rewrite(void *daemon, char why[HS_WHY_MAX])
 {
     struct daemon *d = daemon;
     uint32_t reader = daemon_reader(d, READER_STORE);
-    struct hs_conf *running = d->loaded.is_from_pipe ? NULL : hs_alloc(sizeof(*running));
+    struct hs_conf *running = d->loaded.is_from_pipe ? NULL : hs_reserve(sizeof(*running));
     if (running == NULL) {
         snprintf(why, HS_WHY_MAX, "%s",
                  d->loaded.is_from_pipe ? "it is not a regular file" : "out of memory");

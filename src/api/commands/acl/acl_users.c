@@ -41,9 +41,9 @@ static void answer_deleted(struct hs_resp_sink *out, struct session *s, struct c
 /* A copy to be changed; NULL after an error reply. */
 static struct hs_conf *copy_conf(struct call *c)
 {
-    struct hs_conf *conf = hs_alloc(sizeof(*conf));
+    struct hs_conf *conf = hs_reserve(sizeof(*conf));
     if (conf != NULL)
-        *conf = c->view->conf;
+        hs_conf_copy(conf, &c->view->conf);
     else
         commands_error(c->s, "ERR out of memory");
     return conf;

@@ -278,12 +278,12 @@ void commands_config_set(struct call *c)
         commands_wrong_arity(c);
         return;
     }
-    struct hs_conf *conf = hs_alloc(sizeof(*conf));
+    struct hs_conf *conf = hs_reserve(sizeof(*conf));
     if (conf == NULL) {
         commands_error(c->s, "ERR out of memory");
         return;
     }
-    *conf = c->view->conf;
+    hs_conf_copy(conf, &c->view->conf);
     struct commands_request *r = set_all(c, conf) ? commands_request_new(c, HS_REQ_CONF) : NULL;
     if (r == NULL) {
         hs_free(conf);
