@@ -247,7 +247,8 @@ class Move(ConsulCase):
             self.start_member(place)
         for place in self.places:
             self.wait(lambda p=place: len(p.member.call("HEARSAY", "SERVICES", "ssh")) == 6)
-        self.assertIn("one stage at a time", self.bridge(self.places[0], "stage", "2", code=2))
+        for jump in (["2"], ["3", "--", "true"]):
+            self.assertIn("one stage at a", self.bridge(self.places[0], "stage", *jump, code=2))
         self.all_enter("1")
         differences, copied = self.copy_and_compare()
         self.assertIn('"web-m5" on "m5": only in Consul\n', differences)
