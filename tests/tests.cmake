@@ -202,5 +202,4 @@ foreach(path ${paths})
 endforeach()
 
 include(tests/commands.cmake)
-include(tests/serial.cmake)
 refuse_stray_tests(${tests})

@@ -2,11 +2,9 @@
 import argparse
 import functools
 import pathlib
-import re
-import subprocess
 
 import bench_runs
-from bench_runs import BUILD, CORES, HEARSAYD, Failure, Figures
+from bench_runs import CORES, HEARSAYD, Failure, Figures
 from rounds import alternate, scratch
 
 FLOOD = 100_000_000  # messages per second; the send window limits the flood
@@ -26,12 +24,6 @@ def relay(options: argparse.Namespace, flags: list[str], *load: str) -> Figures:
     return run
 
 
-def predicted_percent(options: argparse.Namespace, flags: list[str], *load: str) -> float:
-    text = subprocess.check_output([BUILD / "hearsayd", "--fleet", "bench", *flags, "--explain",
-                                    "--nodes", str(options.nodes), *load], text=True)
-    return float(re.findall(r"the busiest relay uses +about ([\d.]+)", text)[0])
-
-
 def run_round(options: argparse.Namespace, key: pathlib.Path, linger_ms: int) -> Figures:
     figures = {}
     flags = ["--cluster-key-file", str(key), "--broadcast-linger", str(linger_ms)]
@@ -43,7 +35,6 @@ def run_round(options: argparse.Namespace, key: pathlib.Path, linger_ms: int) ->
         load = (*STEADY, "--publishers", str(n))
         run, title = relay(options, flags, *load), f"Steady, from {n:,}"
         figures[f"{title}: CPU, % of a core"] = run["cpu_per_message_us"] * run["rate_per_s"] / 1e4
-        figures[f"{title}: CPU by `--explain`, %"] = predicted_percent(options, flags, *load)
         figures[f"{title}: p99 time to a child, ms"] = run["relay_p99_us"] / 1000
     return figures
 

@@ -11,8 +11,6 @@
  */
 #include "explain.h"
 
-#include <stdio.h>
-
 enum {
     CLOCK_SLACK_MS = 500, /* a gossiped pong time may be so far in the future */
     TURNS = 5,            /* pings of a hearsayd in a node timeout, whatever is due, */
@@ -90,7 +88,7 @@ static struct estimate estimate(const struct hs_conf *c, uint32_t nodes)
 
 /* The rules are those of docs/internals/mesh.md. A node sends one heartbeat per beat on the rings,
  * and answers one. It does the same with the two other nodes of its shard, less often. */
-static void print_sparse(const struct hs_conf *c, uint32_t nodes)
+static void print_sparse(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes)
 {
     double timeout_ms = c->node_timeout_ms;
     double interval_ms = c->ping_interval_ms != 0 ? c->ping_interval_ms : timeout_ms / 2;
@@ -99,14 +97,18 @@ static void print_sparse(const struct hs_conf *c, uint32_t nodes)
         at_least(at_least(interval_ms, c->ping_interval_ms != 0 ? 0 : DIGEST_MS), beat_ms);
     double messages = 2 * (1000 / beat_ms + 2 * 1000 / shard_ms);
 
-    printf("\nIf all %u nodes are hearsayd, they form a sparse mesh, which costs less:\n\n", nodes);
-    printf("  heartbeats per second        about %.1f, of %d bytes each\n", messages,
-           HS_MESH_HDR_LEN);
-    printf("  links to other nodes         about %d\n", SPARSE_LINKS);
     /* The turn of a ring, the wait for a reply, the wait for a refutation, and the voters' probe.
      */
-    printf("  a silent node is FAIL after  about %.1f s, with a majority of masters up\n",
-           (3 * beat_ms + timeout_ms) / 1000);
+    double fail_s = (3 * beat_ms + timeout_ms) / 1000;
+
+    hs_sheet_section(s, "sparse_mesh");
+    hs_sheet_prose(
+        s, "\nIf all %u nodes are hearsayd, they form a sparse mesh, which costs less:\n\n", nodes);
+    hs_sheet_figure(s, "heartbeats_per_s", messages, "heartbeats per second",
+                    "about %.1f, of %d bytes each", messages, HS_MESH_HDR_LEN);
+    hs_sheet_figure(s, "links", SPARSE_LINKS, "links to other nodes", "about %d", SPARSE_LINKS);
+    hs_sheet_figure(s, "silent_fail_s", fail_s, "a silent node is FAIL after",
+                    "about %.1f s, with a majority of masters up", fail_s);
 }
 
 static bool is_sparse(const struct hs_conf *c, uint32_t nodes)
@@ -114,33 +116,48 @@ static bool is_sparse(const struct hs_conf *c, uint32_t nodes)
     return nodes >= HS_MESH_NODES && hs_conf_may_relay(c) && !hs_conf_is_outside(c);
 }
 
-static void print_cluster(const struct hs_conf *c, uint32_t nodes)
+static void print_range(struct hs_sheet *s, const char *const keys[2], const char *label,
+                        double low, double high, int decimals, const char *rest)
+{
+    hs_sheet_number(s, keys[0], low);
+    hs_sheet_figure(s, keys[1], high, label, "%.*f to %.*f%s", decimals, low, decimals, high, rest);
+}
+
+static void print_cluster(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes)
 {
     struct estimate e = estimate(c, nodes);
-    const double mib = 1 << 20;
-
-    printf("A cluster of %u nodes, cluster-node-timeout %u ms, as one node sees it:\n\n", nodes,
-           c->node_timeout_ms);
-    printf("  gossip entries per message   %.0f\n", e.entries);
-    printf("  bytes per ping or pong       %.0f\n", e.ping_bytes);
+    double mib = e.memory_bytes / (1 << 20);
     /* A ping brings a pong, and others ping us as often as we ping them. */
-    printf("  messages sent per second     %.1f to %.1f, and as many received\n", 2 * e.pings_floor,
-           2 * e.pings_ceiling);
-    printf("  bytes sent per second        %.0f to %.0f, and as many received\n",
-           2 * e.pings_floor * e.ping_bytes, 2 * e.pings_ceiling * e.ping_bytes);
-    if (e.own_ceiling < 2 * e.pings_ceiling * e.ping_bytes)
-        printf("    with hearsayd peers only   %.0f to %.0f\n", e.own_floor, e.own_ceiling);
-    printf("  connections                  %u (one each way per node)\n", 2 * (nodes - 1));
-    printf("  memory                       about %.1f MiB%s\n", e.memory_bytes / mib,
-           c->reactors == 0 ? ", and 1.3 MiB for each reactor after the first" : "");
-    printf("  suspected (PFAIL) after      at most %.1f s\n", e.pfail_ms / 1000);
-    printf("  failed (FAIL) after          at most %.1f s, with a majority of masters up\n",
-           e.fail_ms / 1000);
-    printf(
+    double low = 2 * e.pings_floor, high = 2 * e.pings_ceiling;
+
+    hs_sheet_section(s, "node");
+    hs_sheet_prose(s,
+                   "\nA cluster of %u nodes, cluster-node-timeout %u ms, as one node sees it:\n\n",
+                   nodes, c->node_timeout_ms);
+    hs_sheet_figure(s, "gossip_entries", e.entries, "gossip entries per message", "%.0f",
+                    e.entries);
+    hs_sheet_figure(s, "ping_bytes", e.ping_bytes, "bytes per ping or pong", "%.0f", e.ping_bytes);
+    print_range(s, (const char *[]){"messages_per_s_min", "messages_per_s_max"},
+                "messages sent per second", low, high, 1, ", and as many received");
+    print_range(s, (const char *[]){"bytes_per_s_min", "bytes_per_s_max"}, "bytes sent per second",
+                low * e.ping_bytes, high * e.ping_bytes, 0, ", and as many received");
+    if (e.own_ceiling < high * e.ping_bytes)
+        print_range(s, (const char *[]){"hearsayd_bytes_per_s_min", "hearsayd_bytes_per_s_max"},
+                    "  with hearsayd peers only", e.own_floor, e.own_ceiling, 0, "");
+    hs_sheet_figure(s, "links", 2 * (nodes - 1), "connections", "%u (one each way per node)",
+                    2 * (nodes - 1));
+    hs_sheet_figure(s, "memory_mib", mib, "memory", "about %.1f MiB%s", mib,
+                    c->reactors == 0 ? ", and 1.3 MiB for each reactor after the first" : "");
+    hs_sheet_figure(s, "silent_pfail_s", e.pfail_ms / 1000, "suspected (PFAIL) after",
+                    "at most %.1f s", e.pfail_ms / 1000);
+    hs_sheet_figure(s, "silent_fail_s", e.fail_ms / 1000, "failed (FAIL) after",
+                    "at most %.1f s, with a majority of masters up", e.fail_ms / 1000);
+    hs_sheet_prose(
+        s,
         "\nThe upper rates assume that gossip saves no pings. Each suspected node adds %d bytes.\n",
         HS_GOSSIP_LEN);
     if (is_sparse(c, nodes))
-        print_sparse(c, nodes);
+        print_sparse(s, c, nodes);
 }
 
 double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
@@ -151,51 +168,49 @@ double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
 
 /* A full mesh replaces both links to a silent peer after half a node timeout. It has the other half
  * for those handshakes. */
-double hs_conf_recovery_us(const struct hs_conf *c, uint32_t nodes,
-                           const struct hs_conf_workload *w, double handshake_us)
+double hs_conf_recovery_us(const struct hs_conf *c, uint32_t nodes, double handshake_us)
 {
-    enum { SPARE_US = 4000, CLUSTER_IDLE_US = 2000, CONNECTION_US = 300 };
+    enum { SPARE_US = 4000, CONNECTION_US = 300 };
     double timeout_s = c->node_timeout_ms / 1000.0;
 
     if (hs_conf_is_fleet(c))
-        return conf_member_cores(c, w) * 1e6 + SPARE_US + handshake_us;
+        return SPARE_US + handshake_us;
     double per_s = (is_sparse(c, nodes) ? BEAT_PART : 4 * (nodes - 1.0)) / timeout_s;
 
-    return conf_relay_cores(c, w) * 1e6 + CLUSTER_IDLE_US + SPARE_US +
-           at_least(per_s, 1) * (CONNECTION_US + handshake_us);
+    return SPARE_US + at_least(per_s, 1) * (CONNECTION_US + handshake_us);
 }
 
-void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
-                           const struct hs_conf_workload *w)
+void hs_conf_explain(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
+                     const struct hs_conf_workload *w)
 {
     if (hs_conf_is_fleet(c))
-        conf_explain_fleet(c, nodes, w);
+        conf_explain_fleet(s, c, nodes, w);
     else
-        print_cluster(c, nodes);
+        print_cluster(s, c, nodes);
     if (w->rate > 0)
-        conf_explain_broadcast(c, nodes, w);
-    if (hs_conf_is_fleet(c) || w->rate > 0)
-        conf_print_speed(w);
+        conf_explain_broadcast(s, c, nodes, w);
 }
 
-void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,
-                                    const struct hs_conf_workload *w)
+void hs_conf_explain_warnings(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
+                              const struct hs_conf_workload *w)
 {
     bool is_fleet = hs_conf_is_fleet(c);
 
     if (w->rate == 0 && (is_fleet ? w->has_payload : w->has_broadcast))
-        printf("\nThis estimate ignores --payload%s, because no --rate is set.\n",
-               is_fleet ? "" : " and --zones");
+        hs_sheet_warn(s, "This estimate ignores --payload%s, because no --rate is set.",
+                      is_fleet ? "" : " and --zones");
     if (w->rate == 0 && w->publishers > 1)
-        printf("\nThis estimate ignores --publishers, because no --rate is set.\n");
+        hs_sheet_warn(s, "This estimate ignores --publishers, because no --rate is set.");
     if (!is_fleet && w->is_given)
-        printf("\nThis estimate ignores --watchers, --services, --instance-tags, --churn and "
-               "--queries, "
-               "because they apply only with --fleet.\n");
-    else if (w->has_queries && c->dns_port == 0)
-        printf("\nThis estimate ignores --queries, because no --dns-port is set.\n");
+        hs_sheet_warn(s, "This estimate ignores the options for services, changes, queries and "
+                         "watchers, because they apply only with --fleet.");
+    else if (w->has_queries && w->queries > 0 && c->dns_port == 0)
+        hs_sheet_warn(s, "This estimate ignores --queries, because no --dns-port is set.");
     if (is_fleet && w->watchers > 0 && c->consul_port == 0)
-        printf("\nThis estimate ignores --watchers, because no --consul-port is set.\n");
-    conf_warn_of_load(c, w);
-    conf_warn_of_bandwidth(c, nodes, w);
+        hs_sheet_warn(s, "This estimate ignores --watchers, because no --consul-port is set.");
+    conf_warn_of_bandwidth(s, c, nodes, w);
+    if (w->subscribers >= c->maxclients)
+        hs_sheet_warn(
+            s, "Warning: With maxclients %u, the subscribers leave no room for another client.",
+            c->maxclients);
 }

@@ -1,4 +1,4 @@
-/* explain.h - what the parts of --explain share. All parts print to standard output. */
+/* explain.h - what the parts of --explain share. */
 #ifndef HEARSAY_CONF_EXPLAIN_H
 #define HEARSAY_CONF_EXPLAIN_H
 
@@ -23,7 +23,8 @@ static inline double at_least(double v, double min)
 
 static inline bool conf_has_definitions(const struct hs_conf_workload *w)
 {
-    return w->has_definitions || w->tags > 0 || w->services > HS_SERVICES_MAX;
+    return w->has_definitions || w->tags > 0 || w->host_services > 0 ||
+           hs_conf_instances_each(w) > HS_SERVICES_MAX;
 }
 
 static inline double conf_publishers(const struct hs_conf_workload *w)
@@ -31,38 +32,25 @@ static inline double conf_publishers(const struct hs_conf_workload *w)
     return at_least(w->publishers, 1);
 }
 
+/* explain_sheet.c. Large numbers in readable units. A volume, which providers bill, has its own
+ * line. */
+enum { BYTES_TEXT_SIZE = 32 };
+const char *conf_bytes_text(double bytes, char text[BYTES_TEXT_SIZE]);
+#define BYTES_TEXT(bytes) conf_bytes_text(bytes, (char[BYTES_TEXT_SIZE]){0})
+void conf_explain_volume(struct hs_sheet *s, double bytes_per_s);
+
 /* explain_fleet.c */
-void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
-double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
+void conf_explain_fleet(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
+                        const struct hs_conf_workload *w);
 double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
 /* Per second, between the zones, without broadcasts. */
 double conf_fleet_crossing_bytes(const struct hs_conf *c, uint32_t nodes,
                                  const struct hs_conf_workload *w);
 
 /* explain_broadcast.c */
-void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
+void conf_explain_broadcast(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w);
-void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
+void conf_warn_of_bandwidth(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w);
-
-/* explain_units.c. A rate ends the current line. A volume, which providers bill, has its own. */
-void conf_print_rate(double bytes_per_s);
-void conf_print_volume(double bytes_per_s);
-
-/* explain_cpu.c. The cores that a fleet member uses without a broadcast, and the cores that the
- * broadcast adds on the busiest relay. */
-double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,
-                        double heartbeats);
-double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
-/* The cores that watchers add: if no watched answer changes, if each change alters one watched
- * answer with `instances_n` instances, and if all watchers follow that answer. */
-struct conf_watcher_cores {
-    double quiet, one, all;
-};
-struct conf_watcher_cores conf_watcher_cores(const struct hs_conf_workload *w, double instances_n);
-/* Whether the runs are frequent enough for broadcast-linger to pause the relays. */
-bool conf_relays_pause(const struct hs_conf *c, const struct hs_conf_workload *w);
-void conf_print_speed(const struct hs_conf_workload *w);
-void conf_warn_of_load(const struct hs_conf *c, const struct hs_conf_workload *w);
 
 #endif

@@ -8,8 +8,6 @@
 
 #include "hearsay/linger.h"
 
-#include <stdio.h>
-
 enum {
     RING_LINKS = 2 * HS_MESH_RINGS,
     ZONE_LINKS = 2,           /* to the previous and the next member of the same zone */
@@ -78,7 +76,7 @@ static double links_of(const struct broadcast *b)
     return is_direct ? b->nodes - 1 : at_most(b->nodes - 1, RING_LINKS);
 }
 
-static void print_paths(const struct broadcast *b)
+static void print_paths(struct hs_sheet *s, const struct broadcast *b)
 {
     double zones = b->zones, mean = mean_distance(b->nodes, links_of(b)), depth = DEPTH;
 
@@ -90,12 +88,12 @@ static void print_paths(const struct broadcast *b)
     double sending_us = 1e6 * QUEUED_COPIES * b->batch_n * message_bytes(b) / UPLINK_BYTES;
     double linger_ms =
         at_least((b->batch_n - 1) / 2 * 1000 / b->rate, b->pause_ms * PAUSES_PER_HOP * mean);
+    double reach_ms = linger_ms + mean * (HOP_US + sending_us) / 1000;
 
-    printf("  hops to a member             about %.1f\n", mean);
-    printf("  hops to the deepest member   about %u\n", deepest);
-    printf("  time to the last member      about %.1f ms%s\n",
-           linger_ms + mean * (HOP_US + sending_us) / 1000,
-           b->zones > 1 ? ", plus the delay between two zones" : "");
+    hs_sheet_figure(s, "hops_mean", mean, "hops to a member", "about %.1f", mean);
+    hs_sheet_figure(s, "hops_max", deepest, "hops to the deepest member", "about %u", deepest);
+    hs_sheet_figure(s, "reach_ms", reach_ms, "time to the last member", "about %.1f ms%s", reach_ms,
+                    b->zones > 1 ? ", plus the delay between two zones" : "");
 }
 
 /* The bytes per second that announce one stream between zones. `link_bytes` are those of one link.
@@ -110,7 +108,7 @@ static double crossing_announcements(const struct broadcast *b, double link_byte
                             at_most(b->rate, STEADY_STANDBY_RATE) * MINOR_BYTES);
 }
 
-static void print_bandwidth(const struct broadcast *b, double other_crossing)
+static void print_bandwidth(struct hs_sheet *s, const struct broadcast *b, double other_crossing)
 {
     double links = links_of(b), stream = b->rate * message_bytes(b);
     double full =
@@ -124,80 +122,95 @@ static void print_bandwidth(const struct broadcast *b, double other_crossing)
                       b->publishers * crossing_announcements(b, full / links + lazy / LAZY_LINKS);
     /* In the trees of the other publishers, a publisher has one child on average. */
     double published = links * stream + (streams - stream) + announcements;
+    double mean = streams + announcements, relayed = (links - 1) * streams + announcements;
 
-    printf("  bytes per second and member  about %.0f received, and on average as many sent",
-           streams + announcements);
-    conf_print_rate(streams + announcements);
-    printf("  the busiest relay sends      about %.0f bytes per second",
-           (links - 1) * streams + announcements);
-    conf_print_rate((links - 1) * streams + announcements);
-    printf("  the publisher sends          about %.0f bytes per second", published);
-    conf_print_rate(published);
+    hs_sheet_figure(s, "bytes_per_s", mean, "bytes per second and member",
+                    "about %.0f received, and on average as many sent (%s/s)", mean,
+                    BYTES_TEXT(mean));
+    hs_sheet_figure(s, "relay_bytes_per_s", relayed, "the busiest relay sends",
+                    "about %.0f bytes per second (%s/s)", relayed, BYTES_TEXT(relayed));
+    hs_sheet_figure(s, "publisher_bytes_per_s", published, "the publisher sends",
+                    "about %.0f bytes per second (%s/s)", published, BYTES_TEXT(published));
     if (b->zones > 1) {
-        printf("  between all zones            about %.0f bytes per second%s\n",
-               crossing + other_crossing,
-               other_crossing > 0 ? ", with heartbeats and changes" : "");
-        conf_print_volume(crossing + other_crossing);
+        hs_sheet_figure(s, "zone_bytes_per_s", crossing + other_crossing, "between all zones",
+                        "about %.0f bytes per second%s", crossing + other_crossing,
+                        other_crossing > 0 ? ", with heartbeats and changes" : "");
+        conf_explain_volume(s, crossing + other_crossing);
     }
 }
 
 /* The limit must also hold for a publisher whose messages share no frames. */
-static void print_window(const struct broadcast *b)
+static void print_window(struct hs_sheet *s, const struct broadcast *b)
 {
     double messages = (double)WINDOW_BYTES / (b->payload + BODY_BYTES + HS_RUN_HDR_LEN);
 
-    printf("\nOne publisher sends at most 1 MiB per round trip to the farthest zone. At %d ms,\n"
-           "that is %.0f messages per second.\n",
-           DISTANT_MS, messages * 1000 / DISTANT_MS);
+    hs_sheet_prose(
+        s,
+        "\nOne publisher sends at most 1 MiB per round trip to the farthest zone. At %d ms,\n"
+        "that is %.0f messages per second.\n",
+        DISTANT_MS, messages * 1000 / DISTANT_MS);
     if (messages < b->rate)
-        printf("This rate needs a round trip below %.1f ms.\n", 1000 * messages / b->rate);
+        hs_sheet_prose(s, "This rate needs a round trip below %.1f ms.\n",
+                       1000 * messages / b->rate);
+}
+
+/* Whether the runs are frequent enough for broadcast-linger to pause the relays. */
+static bool relays_pause(const struct hs_conf *c, const struct hs_conf_workload *w, double batch_n)
+{
+    return conf_publishers(w) > 1 &&
+           w->rate / batch_n * hs_read_pause_ms(c->linger_ms) * HS_BUSY_EVENT_US > 1e6;
 }
 
 static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,
                                      const struct hs_conf_workload *w)
 {
     double rate = w->rate / conf_publishers(w);
+    double batch_n = hs_run_messages(rate, w->payload, c->linger_ms);
 
     return (struct broadcast){nodes,
                               (uint32_t)at_most(w->zones, nodes),
                               (uint32_t)w->payload,
                               rate,
                               hs_conf_is_fleet(c),
-                              hs_run_messages(rate, w->payload, c->linger_ms),
+                              batch_n,
                               conf_publishers(w),
-                              conf_relays_pause(c, w) ? hs_read_pause_ms(c->linger_ms) : 0};
+                              relays_pause(c, w, batch_n) ? hs_read_pause_ms(c->linger_ms) : 0};
 }
 
-void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
+void conf_warn_of_bandwidth(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w)
 {
     struct broadcast b = broadcast_of(c, nodes, w);
 
     if ((links_of(&b) + b.publishers - 1) * b.rate * message_bytes(&b) > UPLINK_BYTES)
-        printf("\nWarning: The publisher needs more than 1 Gbit/s for this rate.\n");
+        hs_sheet_warn(s, "Warning: The publisher needs more than 1 Gbit/s for this rate.");
 }
 
-void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
+void conf_explain_broadcast(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w)
 {
     struct broadcast b = broadcast_of(c, nodes, w);
 
-    printf("\nA broadcast of %.10g messages per second, of %u bytes each, in %u zone%s adds:\n\n",
-           w->rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
-    print_paths(&b);
-    printf("  the busiest relay uses       about %.2f %% of a core\n",
-           100 * conf_relay_cores(c, w));
-    print_bandwidth(&b, b.is_fleet && b.zones > 1 ? conf_fleet_crossing_bytes(c, nodes, w) : 0);
+    hs_sheet_section(s, "broadcast");
+    hs_sheet_prose(
+        s, "\nA broadcast of %.10g messages per second, of %u bytes each, in %u zone%s adds:\n\n",
+        w->rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
+    print_paths(s, &b);
+    print_bandwidth(s, &b, b.is_fleet && b.zones > 1 ? conf_fleet_crossing_bytes(c, nodes, w) : 0);
+    hs_sheet_number(s, "messages_per_frame", b.batch_n);
+    hs_sheet_number(s, "relay_pause_ms", b.pause_ms);
     if (b.publishers > 1)
-        printf("\nEach of the %.0f publishers sends %.6g messages per second.\n", b.publishers,
-               b.rate);
+        hs_sheet_prose(s, "\nEach of the %.0f publishers sends %.6g messages per second.\n",
+                       b.publishers, b.rate);
     if (b.batch_n > 1)
-        printf("\nAbout %.1f messages of one publisher share a frame.%s\n", b.batch_n,
-               b.publishers > 1 ? "" : " If many members share this rate,\nadd --publishers N.");
+        hs_sheet_prose(s, "\nAbout %.1f messages of one publisher share a frame.%s\n", b.batch_n,
+                       b.publishers > 1 ? ""
+                                        : " If many members share this rate,\nadd --publishers N.");
     if (b.pause_ms > 0)
-        printf("\nThe members are busy, and relay once per %.0f ms.\n", b.pause_ms);
+        hs_sheet_prose(s, "\nThe members are busy, and relay once per %.0f ms.\n", b.pause_ms);
     if (b.zones > 1)
-        print_window(&b);
-    printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "
-           "TCP.\n'hearsay-bench --mode fleet --rate N' measures a relay's CPU time.\n");
+        print_window(s, &b);
+    hs_sheet_prose(
+        s, "\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "
+           "TCP.\n");
 }

@@ -5,8 +5,6 @@
  */
 #include "explain.h"
 
-#include <stdio.h>
-
 enum {
     BEAT_PART = 3,   /* of a node timeout */
     RING_LINKS = 6,  /* three rings */
@@ -57,7 +55,7 @@ void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instan
 
 double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *w)
 {
-    double instances = conf_has_definitions(w) ? nodes * w->services : 0;
+    double instances = conf_has_definitions(w) ? nodes * hs_conf_instances_each(w) : 0;
 
     return instances * (DEFINITION_BYTES + w->tags * TAG_BYTES + w->extra_bytes);
 }
@@ -66,26 +64,30 @@ double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs
 {
     return PROCESS_BYTES + (hs_conf_has_key(c) ? KEY_BYTES : 0) +
            (at_least(c->reactors, 1) - 1) * REACTOR_BYTES +
-           nodes * (MEMBER_BYTES + w->services * INSTANCE_BYTES) +
+           nodes * (MEMBER_BYTES + hs_conf_instances_each(w) * INSTANCE_BYTES) +
            hs_conf_definitions_bytes(nodes, w);
 }
 
-static void print_workload(const struct hs_conf *c, uint32_t nodes,
+static void print_workload(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
                            const struct hs_conf_workload *w)
 {
-    printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it.\n", nodes,
-           c->node_timeout_ms);
-    printf("Instances per member: %.10g. Changes per second: %.10g. DNS queries per second: "
-           "%.10g.\n",
-           w->services, w->churn, c->dns_port != 0 ? w->queries : 0);
+    hs_sheet_prose(s,
+                   "\nA fleet of %u members, cluster-node-timeout %u ms, as one member sees it.\n",
+                   nodes, c->node_timeout_ms);
+    hs_sheet_prose(
+        s,
+        "Instances per member: %.10g. Changes per second: %.10g. DNS queries per second: "
+        "%.10g.\n",
+        hs_conf_instances_each(w), w->churn, c->dns_port != 0 ? w->queries : 0);
     if (w->is_configured)
-        printf("The instances are those of the configuration, with %.3g tags each.\n", w->tags);
-    printf("\n");
+        hs_sheet_prose(s, "The instances are those of the configuration, with %.3g tags each.\n",
+                       w->tags);
+    hs_sheet_prose(s, "\n");
 }
 
 static double record_bytes(const struct hs_conf_workload *w)
 {
-    return CHANGE_BYTES + w->services * SERVICE_BYTES;
+    return CHANGE_BYTES + hs_conf_instances_each(w) * SERVICE_BYTES;
 }
 
 /* The part of all links that joins two zones. */
@@ -102,59 +104,46 @@ static double change_crossing_bytes(uint32_t nodes, const struct hs_conf_workloa
     return copies * record_bytes(w);
 }
 
-static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, double heartbeats,
-                          double crossing)
+static void print_traffic(struct hs_sheet *s, uint32_t nodes, const struct hs_conf_workload *w,
+                          double heartbeats, double crossing)
 {
     double zones = at_most(w->zones, nodes), heartbeat_bytes = heartbeats * HS_MESH_HDR_LEN;
     double change_bytes = w->churn * record_bytes(w);
     double links = at_most(nodes - 1.0, RING_LINKS + (zones > 1 ? ZONE_LINKS : 0));
     /* A change goes to every neighbour in the zone that has not sent it. */
     double copies = zones > 1 ? at_most(links, ZONE_LINKS + RING_LINKS / zones) - 1 : links - 1;
+    double bytes = heartbeat_bytes + copies * change_bytes;
 
-    printf("  bytes sent per second        about %.0f, and as many received",
-           heartbeat_bytes + copies * change_bytes);
-    conf_print_rate(heartbeat_bytes + copies * change_bytes);
+    hs_sheet_figure(s, "bytes_per_s", bytes, "bytes sent per second",
+                    "about %.0f, and as many received (%s/s)", bytes, BYTES_TEXT(bytes));
     if (zones > 1) {
-        printf("  traffic between zones        about %.0f bytes per second, of all members\n",
-               crossing);
-        conf_print_volume(crossing);
+        hs_sheet_figure(s, "zone_bytes_per_s", crossing, "traffic between zones",
+                        "about %.0f bytes per second, of all members", crossing);
+        conf_explain_volume(s, crossing);
     }
-    printf("  heartbeats per second        about %.1f, of %d bytes each\n", heartbeats,
-           HS_MESH_HDR_LEN);
-    printf("  links to other nodes         about %.0f\n", links);
+    hs_sheet_figure(s, "heartbeats_per_s", heartbeats, "heartbeats per second",
+                    "about %.1f, of %d bytes each", heartbeats, HS_MESH_HDR_LEN);
+    hs_sheet_figure(s, "links", links, "links to other nodes", "about %.0f", links);
 }
 
-static void print_restarts(uint32_t nodes, const struct hs_conf_workload *w)
+static void print_restarts(struct hs_sheet *s, uint32_t nodes, const struct hs_conf_workload *w)
 {
     double fetched_bytes = RESTART_BYTES + RESTART_TABLES * nodes * record_bytes(w) +
                            hs_conf_definitions_bytes(nodes, w);
 
-    printf("\n");
+    hs_sheet_prose(s, "\n");
     if (w->zones > 1 && nodes > 1)
-        printf("For the traffic between zones, a restart of a member makes about %.0f changes,\n"
-               "because the member fetches the whole list. For all other figures, the following\n"
-               "holds.\n",
-               fetched_bytes * crossing_part(nodes, w) / change_crossing_bytes(nodes, w));
-    printf("A restart of a member, or a replaced instance, makes about %d changes. Restarting\n"
-           "all members within %d minutes thus makes %.3g changes per second (--churn).\n",
-           RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
-}
-
-/* The cost depends on the queries, which no option describes. A service on every member is the
- * largest answer that a proxy follows. */
-static void print_watchers(uint32_t nodes, const struct hs_conf_workload *w)
-{
-    struct conf_watcher_cores cores = conf_watcher_cores(w, nodes);
-
-    printf("\nWatchers: %.0f. They add this CPU time, depending on what they follow:\n\n",
-           w->watchers);
-    printf("  different services or tags   %.2f to %.2f %% of a core\n", 100 * cores.quiet,
-           100 * cores.one);
-    printf("  all the same service         %.2f to %.2f %% of a core\n", 100 * cores.quiet,
-           100 * cores.all);
-    printf(
-        "\nAt the low end, no watched answer changes. At the high end, each change alters one\n"
-        "answer, which lists an instance on every member. A list of all checks can cost more.\n");
+        hs_sheet_prose(
+            s,
+            "For the traffic between zones, a restart of a member makes about %.0f changes,\n"
+            "because the member fetches the whole list. For all other figures, the following\n"
+            "holds.\n",
+            fetched_bytes * crossing_part(nodes, w) / change_crossing_bytes(nodes, w));
+    hs_sheet_prose(
+        s,
+        "A restart of a member, or a replaced instance, makes about %d changes. Restarting\n"
+        "all members within %d minutes thus makes %.3g changes per second (--churn).\n",
+        RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
 }
 
 static double beat_ms(const struct hs_conf *c)
@@ -168,11 +157,6 @@ static double heartbeats_per_s(const struct hs_conf *c)
     return 2 * 1000 / beat_ms(c);
 }
 
-double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
-{
-    return conf_fleet_cores(c, w, heartbeats_per_s(c)) + conf_relay_cores(c, w);
-}
-
 double conf_fleet_crossing_bytes(const struct hs_conf *c, uint32_t nodes,
                                  const struct hs_conf_workload *w)
 {
@@ -180,27 +164,21 @@ double conf_fleet_crossing_bytes(const struct hs_conf *c, uint32_t nodes,
            w->churn * change_crossing_bytes(nodes, w);
 }
 
-void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
+void conf_explain_fleet(struct hs_sheet *s, const struct hs_conf *c, uint32_t nodes,
+                        const struct hs_conf_workload *w)
 {
-    double heartbeats = heartbeats_per_s(c), lost_ms = beat_ms(c) + c->node_timeout_ms;
+    double mib = conf_fleet_bytes(c, nodes, w) / (1 << 20);
+    double lost_s = (beat_ms(c) + c->node_timeout_ms) / 1000;
+    double crash_s = c->restart_timeout_ms != 0 ? c->restart_timeout_ms / 1000.0 : lost_s;
 
-    print_workload(c, nodes, w);
-    printf("  CPU time                     about %.2f %% of a core\n",
-           100 * conf_fleet_cores(c, w, heartbeats));
-    if (w->rate > 0)
-        printf("  CPU total, with broadcasts   about %.2f %% of a core, on the busiest relay\n",
-               100 * conf_member_cores(c, w));
-    printf("  memory                       about %.1f MiB in use\n",
-           conf_fleet_bytes(c, nodes, w) / (1 << 20));
-    print_traffic(nodes, w, heartbeats, conf_fleet_crossing_bytes(c, nodes, w));
-    printf("  a crash is FAIL after        about %.1f s\n",
-           (c->restart_timeout_ms != 0 ? c->restart_timeout_ms : lost_ms) / 1000.0);
-    printf("  a silent node is ok for      about %.1f s, and stays in the answers that long\n",
-           lost_ms / 1000);
-    printf("  a silent node is FAIL after  about %.1f s: it goes from ok straight to FAIL\n",
-           lost_ms / 1000);
-    if (w->watchers > 0 && c->consul_port != 0)
-        print_watchers(nodes, w);
-    print_restarts(nodes, w);
-    printf("The CPU time depends on the machine. 'hearsay-bench --mode fleet' measures it.\n");
+    hs_sheet_section(s, "node");
+    print_workload(s, c, nodes, w);
+    hs_sheet_figure(s, "memory_mib", mib, "memory", "about %.1f MiB in use", mib);
+    print_traffic(s, nodes, w, heartbeats_per_s(c), conf_fleet_crossing_bytes(c, nodes, w));
+    hs_sheet_figure(s, "crash_fail_s", crash_s, "a crash is FAIL after", "about %.1f s", crash_s);
+    hs_sheet_figure(s, "silent_ok_s", lost_s, "a silent node is ok for",
+                    "about %.1f s, and stays in the answers that long", lost_s);
+    hs_sheet_figure(s, "silent_fail_s", lost_s, "a silent node is FAIL after",
+                    "about %.1f s: it goes from ok straight to FAIL", lost_s);
+    print_restarts(s, nodes, w);
 }

@@ -361,11 +361,8 @@ void daemon_watchdog_beat(struct daemon *d);
 /* missed.c */
 void daemon_tell_missed(void *events, const char *publisher, uint64_t n);
 
-/* host_speed.c. Takes about half a second. */
-struct hs_conf_speed daemon_measure_speed(void);
-
-/* explain.c */
-void daemon_explain(struct daemon *d);
+/* explain.c. False: out of memory. */
+bool daemon_explain(struct daemon *d);
 
 /* worst_case.c */
 struct daemon_listings {
@@ -373,8 +370,9 @@ struct daemon_listings {
     double reply_bytes, copy_bytes; /* the longest listing, and a renderer's copy of the snapshot */
 };
 struct daemon_listings daemon_listings(const struct daemon *d);
+struct hs_sheet;
 /* Returns the worst case in MiB, or infinity. */
-double daemon_print_worst_case(const struct daemon *d);
+double daemon_explain_worst_case(struct hs_sheet *s, const struct daemon *d);
 
 /* ---- checkpoint_file.c ---- */
 

@@ -87,7 +87,8 @@ class Explain(lib.Case):
         self.assertIn("apply only with --fleet", explain("--nodes", "50", "--churn", "5"))
         self.assertNotIn("ignores", explain(*fleet, "--queries", "5", "--dns-port", "8600"))
         self.assertIn("ignores --watchers", explain(*fleet, "--watchers", "5"))
-        self.assertIn("Watchers: 5.", explain(*fleet, "--watchers", "5", "--consul-port", "8500"))
+        self.assertIn("--host-services 1 --churn 10 --watchers 5\n",
+                      explain(*fleet, "--watchers", "5", "--consul-port", "8500"))
         plain, tagged = explain(*fleet), explain(*fleet, "--instance-tags", "8")
         for part in "memory", "instances and definitions", "worst case":
             self.assertGreater(number(part, tagged), number(part, plain), part)
@@ -130,16 +131,15 @@ class Explain(lib.Case):
                        "--cluster-nodes-max", "100", "--consul-service-dir", str(directory))
         self.assertIn("ignores --queries", text)
         last = text[text.index("Warning:"):].split("\n\n")
-        self.assertEqual([paragraph.split()[0] for paragraph in last], ["Warning:"] * 4, text)
+        self.assertEqual([paragraph.split()[0] for paragraph in last], ["Warning:"] * 3, text)
 
     def test_an_excessive_load_or_size_gets_a_warning(self):
         fleet = ("--fleet", "test", "--dns-port", "8600", "--nodes", "5000")
         self.assertNotIn("Warning", explain(*fleet, "--churn", "500", "--queries", "2000"))
         self.assertNotIn("Warning", explain(*fleet, "--cluster-nodes-max", "5081"))
         for options, words in (
-                (("--churn", "100000"), "exceeds what a member can do"),
-                (("--queries", "1000000"), "exceeds what a member can do"),
-                (("--rate", "10000000"), "exceeds what a member can do"),
+                (("--rate", "10000000"), "more than 1 Gbit/s"),
+                (("--rate", "1", "--subscribers", "10000"), "no room for another client"),
                 (("--cluster-nodes-max", "4999"), "cannot hold that many nodes"),
                 (("--cluster-nodes-max", "5080"), "the member table is nearly full"),
                 (("--nodes", "16000", "--services", "64", "--instance-tags", "8"),
@@ -194,6 +194,33 @@ class Explain(lib.Case):
                        "--churn", "100", "--rate", "100", "--payload", "1000")
         self.assertRegex(text, r"about 1192000 bytes.*\n +\(1.2 MB/s, or 3.1 TB per month\)\n")
         self.assertIn("about 531325 bytes per second (531 kB/s)\n", text)
+
+    def test_what_to_provision_comes_first_and_no_cpu_time_is_guessed(self):
+        options = ("--fleet", "test", "--nodes", "5000", "--rate", "500")
+        text = explain(*options)
+        self.assertRegex(text, r"\AProvision this for each node:\n\n  memory to provision")
+        self.assertIn("put all directives into FILE", text)
+        self.assertNotIn("of a core", text)
+        self.assertEqual(explain(*options), text)
+
+    def test_the_json_has_the_figures_and_the_warnings_of_the_text(self):
+        for options in (("--fleet", "test", "--zones", "3", "--rate", "1000000", "--queries", "1"),
+                        ("--rate", "5")):
+            text = explain("--nodes", "500", *options)
+            sheet = json.loads(explain("--nodes", "500", "--json", *options))
+            for line, section, key in (("memory to provision", "provision", "memory_mib"),
+                                       (r"\(ulimit -n\)", "provision", "open_files"),
+                                       ("memory", "node", "memory_mib"),
+                                       ("deepest member", "broadcast", "hops_max"),
+                                       ("busiest relay sends", "broadcast", "relay_bytes_per_s"),
+                                       ("worst case", "worst_case", "total_mib")):
+                self.assertAlmostEqual(sheet[section][key], number(line, text), delta=0.5, msg=line)
+            self.assertEqual(sheet["warnings"], re.findall("(?:Warning:|This estimate).*", text))
+        unlimited = json.loads(explain("--nodes", "5", "--json", "--maxmemory-clients", "0"))
+        self.assertIsNone(unlimited["worst_case"]["total_mib"])
+        refused = subprocess.run([HEARSAYD, "--json", "--check-config"], capture_output=True,
+                                 text=True, timeout=30, check=False)
+        self.assertIn("--json goes with --explain", refused.stderr)
 
     def test_a_full_mesh_has_no_sparse_prediction(self):
         self.assertNotIn("sparse", explain("--nodes", "63"))

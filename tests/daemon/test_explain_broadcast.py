@@ -93,24 +93,16 @@ class Broadcast(lib.Case):
         self.assertIn("About 25.0 messages of one publisher share a frame", texts[0])
         self.assertIn("About 5.0 messages of one publisher share a frame", texts[1])
         self.assertIn("Each of the 1000 publishers sends 5 messages per second", texts[2])
-        unpaced = explain(*load[:-2], "--publishers", 1000)
-        for line, low, high in (("the busiest relay uses", texts[2], unpaced),
-                                ("bytes per second and member", texts[0], texts[2])):
-            less, more = (float(re.search(rf"{line} +about ([\d.]+)", t)[1]) for t in (low, high))
-            self.assertGreater(more, 1.5 * less, line)
+        one, _, many = (float(re.search(r"and member +about ([\d.]+)", t)[1]) for t in texts)
+        self.assertGreater(many, 1.5 * one)
         self.assertIn("ignores --publishers", explain("--nodes", 50, "--publishers", 2))
         refused = subprocess.run([lib.HEARSAYD, "--explain", "--nodes", "9", "--publishers", "10"],
                                  capture_output=True, text=True, timeout=30, check=False)
         self.assertIn("must not exceed --nodes", refused.stdout + refused.stderr)
 
-    def test_the_total_and_the_limit_include_the_broadcast(self):
+    def test_the_send_window_limits_a_distant_publisher(self):
         text = explain("--fleet", "test", "--nodes", 5000, "--rate", 1000, "--payload", 1000,
                        "--zones", 3)
-        own, relay, total, limit = (float(re.search(rf"  {line}\D+([\d.]+)", text)[1]) for line in (
-            "CPU time", "the busiest relay uses", "CPU total", "CPU limit"))
-        self.assertAlmostEqual(total, own + relay, delta=0.02)
-        self.assertGreater(limit, 10 * total)
-        self.assertIn("calibrated on this host", text)
         self.assertRegex(text, r"At 250 ms,\nthat is 39\d\d messages .*\n.* below 9\d\d\.\d ms")
 
     def test_the_flags_apply_or_are_named(self):

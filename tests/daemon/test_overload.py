@@ -100,9 +100,9 @@ class Overload(FleetCase):
         text = subprocess.check_output([HEARSAYD, "--explain", "--nodes", "100", *flags], text=True,
                                        env={"OPENSSL_CONF": str(self.home / "openssl.cnf")})
         self.assertEqual("Add service checks" in text, "--fleet" in flags)
-        found = re.search(r"at least (\d+) millicores(?:; a handshake takes ([\d.]+) ms)?", text)
-        load = re.search(r"CPU time +about ([\d.]+)", text)  # each call calibrates it anew
-        return int(found[1]) - (10 * float(load[1]) if load else 0), float(found[2] or 0)
+        handshake = re.search(r"a handshake takes +([\d.]+) ms", text)
+        return (int(re.search(r"at least (\d+) millicores", text)[1]),
+                float(handshake[1]) if handshake else 0)
 
     def test_explain_adds_one_handshake_per_second_to_the_limit(self):
         plain, none = self.explain("X25519", "--fleet", "one")
@@ -116,7 +116,7 @@ class Overload(FleetCase):
         flags = ("--cluster-key-file", self.key, "--cluster-node-timeout", "4000")
         for mesh, per_second in ("auto", 2.5), ("full", 99):
             limit, ms = self.explain("P-521", *flags, "--cluster-mesh", mesh)
-            self.assertAlmostEqual(limit, 6.5 + per_second * (0.3 + ms), delta=1 + per_second / 20)
+            self.assertAlmostEqual(limit, 4.5 + per_second * (0.3 + ms), delta=1 + per_second / 20)
 
     def test_status_names_a_limit_that_throttles(self):
         """The files of the group are replaced, so the test needs no cgroup of its own."""

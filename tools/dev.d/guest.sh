@@ -9,8 +9,7 @@
 #
 # Without hardware KVM, the guest has one emulated core, which is over ten times slower, and runs
 # one test at a time. Its clock counts instructions, so timeouts still hold. Name the tests, because
-# the whole quick set then takes over an hour. daemon_test_explain_cpu needs a real CPU, and says
-# so.
+# the whole quick set then takes over an hour.
 
 declare -A KERNELS=([linux-5.10]=bullseye [linux-6.1]=bookworm [linux-6.12]=trixie)
 

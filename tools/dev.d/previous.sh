@@ -5,8 +5,8 @@ PREVIOUS_RELEASE=2ad2d770034cf5eef43dc35c9401ed16a954dfab # update it after each
 PREVIOUS_TREE=$ROOT/build/releases/$PREVIOUS_RELEASE
 PREVIOUS_HEARSAYD=$PREVIOUS_TREE/build/hearsayd
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
-# These compare with the old manual.
-PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install))$'
+# These compare with the old manual, or test the CPU model that --explain no longer has.
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install|explain_cpu))$'
 # CI runs these. They read the replies and the output that a fleet's scripts depend on.
 PREVIOUS_QUICK=(ctl/test_members.py ctl/test_status.py discovery/test_services.py
     discovery/test_dns.py)
@@ -98,7 +98,6 @@ verb_previous() {
     compile build hearsay-sim
     [ $# -gt 0 ] || previous_fleets
     unpack_previous_tests $dir
-    cat tests/serial.cmake >>$dir/CMakeLists.txt
     cd $dir || return
     configure build
     compile build clock_jump exec_probe large_host save_fault slow_log

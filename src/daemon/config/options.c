@@ -106,7 +106,7 @@ bool daemon_options(struct daemon *d, int argc, char **argv, int *code)
         break;
     case HS_CONF_EXPLAIN:
         daemon_count_reactors(d);
-        daemon_explain(d);
+        *code = daemon_explain(d) ? DAEMON_OK : DAEMON_REFUSED;
         break;
     }
     /* A full disk or a closed pipe is not a success. */

@@ -1,11 +1,11 @@
-/* explain.c - --explain: the estimate, the worst case, what to provision, and the warnings. */
+/* explain.c - --explain: what to provision, the estimate, the worst case, and the warnings. */
 #include "daemon_int.h"
 
 #include "hearsay/explain.h"
 #include "hearsay/topo_builder.h"
 
 #include <inttypes.h>
-#include <stdio.h>
+#include <math.h>
 #include <unistd.h>
 
 enum {
@@ -55,71 +55,86 @@ static int64_t measure_handshake_us(const struct hs_conf *c)
     return us;
 }
 
-static void print_cpu_limit(const struct daemon *d)
+static void print_spare_cpu(struct hs_sheet *s, const struct daemon *d)
 {
     int64_t handshake_us = measure_handshake_us(&d->conf);
-    double us = hs_conf_recovery_us(&d->conf, d->loaded.explain_nodes, &d->loaded.workload,
-                                    (double)handshake_us);
-    printf("  CPU limit, if there is one   at least %" PRId64 " millicores",
-           ((int64_t)us + 999) / 1000);
+    double us = hs_conf_recovery_us(&d->conf, d->loaded.explain_nodes, (double)handshake_us);
+    int64_t millicores = ((int64_t)us + 999) / 1000;
+    bool has_failed = handshake_us == 0 && (hs_conf_has_key(&d->conf) || d->conf.tls_cluster);
+    hs_sheet_figure(s, "spare_millicores", (double)millicores, "spare CPU time for recovery",
+                    "at least %" PRId64 " millicores%s", millicores,
+                    has_failed ? ", and more for handshakes, which failed here" : "");
     if (handshake_us != 0)
-        printf("; a handshake takes %.1f ms on this host", (double)handshake_us / 1000);
-    else if (hs_conf_has_key(&d->conf) || d->conf.tls_cluster)
-        printf(", and more for handshakes, which failed here");
-    printf("\n");
-    if (hs_conf_is_fleet(&d->conf))
-        printf("  Add service checks to that limit. Each probe with TLS costs a handshake.\n");
+        hs_sheet_figure(s, "handshake_ms", (double)handshake_us / 1000, "a handshake takes",
+                        "%.1f ms on this host", (double)handshake_us / 1000);
+    else if (has_failed)
+        hs_sheet_number(s, "handshake_ms", NAN);
+    hs_sheet_prose(
+        s, "\nA CPU limit must leave that time beyond the measured use.%s\n",
+        hs_conf_is_fleet(&d->conf)
+            ? " Add service checks to that\nlimit. Each probe with TLS costs a handshake."
+            : "");
 }
 
-static void print_provision(const struct daemon *d, double worst_mib)
+static void print_provision(struct hs_sheet *s, const struct daemon *d)
 {
-    printf("\nProvision this for each node:\n\n");
-    printf("  memory to provision          %" PRIu64 " MiB\n", provision_mib(d, worst_mib));
-    printf("  open files (ulimit -n)       %" PRIu64 "\n",
-           daemon_fds_needed(d, d->loaded.explain_nodes));
-    printf("  cluster-nodes-max            at least %u; the configuration has %u\n",
-           places_needed(d), d->conf.nodes_max);
+    struct hs_sheet unseen = {0};
+    uint64_t mib = provision_mib(d, daemon_explain_worst_case(&unseen, d));
+    uint64_t files = daemon_fds_needed(d, d->loaded.explain_nodes);
+    hs_buffer_free(&unseen.out);
+    hs_sheet_section(s, "provision");
+    hs_sheet_prose(s, "Provision this for each node:\n\n");
+    hs_sheet_figure(s, "memory_mib", (double)mib, "memory to provision", "%" PRIu64 " MiB", mib);
+    hs_sheet_figure(s, "open_files", (double)files, "open files (ulimit -n)", "%" PRIu64, files);
+    hs_sheet_figure(s, "cluster_nodes_max", places_needed(d), "cluster-nodes-max",
+                    "at least %u; the configuration has %u", places_needed(d), d->conf.nodes_max);
     if (!hs_conf_is_outside(&d->conf))
-        print_cpu_limit(d);
-    printf("\nThat memory covers bursts of changes, messages and listings. The worst case\n"
-           "arises only with many slow clients and peers at once.\n"
-           "The worst case omits socket memory that only the kernel bounds: output in flight\n"
-           "to a client, up to net.ipv4.tcp_wmem, and the unread input of a client that is\n"
-           "at least 3 ms away, up to net.ipv4.tcp_rmem.\n");
+        print_spare_cpu(s, d);
 }
 
-static void warn_of_size(const struct daemon *d)
+static void warn_of_size(struct hs_sheet *s, const struct daemon *d)
 {
     uint32_t nodes = d->loaded.explain_nodes, nodes_max = d->conf.nodes_max;
     double definitions = hs_conf_definitions_bytes(nodes, &d->loaded.workload);
     if (nodes > nodes_max)
-        printf("\nWarning: This node cannot hold that many nodes: cluster-nodes-max is %u.\n",
-               nodes_max);
+        hs_sheet_warn(s, "Warning: This node cannot hold that many nodes: cluster-nodes-max is %u.",
+                      nodes_max);
     else if (places_needed(d) > nodes_max)
-        printf("\nWarning: With cluster-nodes-max %u, the member table is nearly full. Failed\n"
-               "members are reaped early, and few members can be added.\n",
-               nodes_max);
+        hs_sheet_warn(
+            s,
+            "Warning: With cluster-nodes-max %u, the member table is nearly full. Failed\n"
+            "members are reaped early, and few members can be added.",
+            nodes_max);
     if (hs_conf_is_fleet(&d->conf) && definitions > HS_FETCHER_BYTES_MAX)
-        printf(
-            "\nWarning: This node cannot hold that many instances: their definitions take about\n"
-            "%.0f MiB, and the limit is %d MiB. Use fewer instances or tags, or several fleets.\n",
+        hs_sheet_warn(
+            s,
+            "Warning: This node cannot hold that many instances: their definitions take about\n"
+            "%.0f MiB, and the limit is %d MiB. Use fewer instances or tags, or several fleets.",
             definitions / (1 << 20), HS_FETCHER_BYTES_MAX >> 20);
 }
 
-void daemon_explain(struct daemon *d)
+bool daemon_explain(struct daemon *d)
 {
+    struct hs_sheet s = {.is_json = d->loaded.workload.is_json};
     char omitted[2 * DAEMON_WHY_SIZE] = "";
     hs_log_set_level(HS_LOG_NOTHING); /* --check-config gives the warnings about files */
     d->server.is_in_dir = chdir(d->conf.dir) == 0;
     DAEMON_EACH_PLUGIN (p)
         if (p->explain != NULL)
             p->explain(&d->server, &d->loaded.workload, omitted, sizeof(omitted));
-    if (hs_conf_is_fleet(&d->conf) || d->loaded.workload.rate > 0)
-        d->loaded.workload.speed = daemon_measure_speed();
-    hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
-    print_provision(d, daemon_print_worst_case(d));
-    hs_conf_print_explain_warnings(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
+    print_provision(&s, d);
+    hs_conf_explain_load(&s, &d->conf, &d->loaded);
+    hs_conf_explain(&s, &d->conf, d->loaded.explain_nodes, &d->loaded.workload);
+    (void)daemon_explain_worst_case(&s, d);
+    hs_sheet_prose(
+        &s,
+        "\nThe memory to provision covers bursts of changes, messages and listings. The worst\n"
+        "case arises only with many slow clients and peers at once. It omits socket memory\n"
+        "that only the kernel bounds: output in flight to a client, up to net.ipv4.tcp_wmem,\n"
+        "and the unread input of a client that is at least 3 ms away, up to net.ipv4.tcp_rmem.\n");
+    hs_conf_explain_warnings(&s, &d->conf, d->loaded.explain_nodes, &d->loaded.workload);
     if (omitted[0] != '\0')
-        printf("\nWarning: This estimate omits %s.\n", omitted);
-    warn_of_size(d);
+        hs_sheet_warn(&s, "Warning: This estimate omits %s.", omitted);
+    warn_of_size(&s, d);
+    return hs_sheet_print(&s);
 }

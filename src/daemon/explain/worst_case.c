@@ -2,11 +2,11 @@
  * its limit. */
 #include "daemon_int.h"
 
+#include "hearsay/explain.h"
 #include "hearsay/renderer.h"
 #include "hearsay/topo_builder.h"
 
 #include <math.h>
-#include <stdio.h>
 
 enum {
     PROCESS_MIB = 14,       /* code, stacks and a full event journal */
@@ -33,9 +33,9 @@ enum {
     REPLY_BYTES = 500, /* per member and per instance in the longest listing, without tags */
 };
 
-static double print_part(const char *name, double mib)
+static double print_part(struct hs_sheet *s, const char *key, const char *name, double mib)
 {
-    printf("  %-28s %.0f MiB\n", name, mib);
+    hs_sheet_figure(s, key, mib, name, "%.0f MiB", mib);
     return mib;
 }
 
@@ -49,7 +49,7 @@ struct daemon_listings daemon_listings(const struct daemon *d)
     const struct hs_conf *c = &d->conf;
     const struct hs_conf_workload *w = &d->loaded.workload;
     double nodes = d->loaded.explain_nodes,
-           instances = hs_conf_is_fleet(c) ? nodes * w->services : 0;
+           instances = hs_conf_is_fleet(c) ? nodes * hs_conf_instances_each(w) : 0;
     if (nodes + instances <= HS_RENDER_INLINE_MAX)
         return (struct daemon_listings){0};
     return (struct daemon_listings){
@@ -59,28 +59,30 @@ struct daemon_listings daemon_listings(const struct daemon *d)
 }
 
 /* Returns the MiB of a fleet's instances, and of the listings that the renderers write. */
-static double print_instances(const struct daemon *d)
+static double print_instances(struct hs_sheet *s, const struct daemon *d)
 {
     const struct hs_conf_workload *w = &d->loaded.workload;
     const double mib = 1 << 20;
-    double instances = hs_conf_is_fleet(&d->conf) ? d->loaded.explain_nodes * w->services : 0,
+    double instances =
+               hs_conf_is_fleet(&d->conf) ? d->loaded.explain_nodes * hs_conf_instances_each(w) : 0,
            sum = 0;
     /* Replaced definitions stay for a few seconds. */
     double definitions = 2 * instances * (DEFINITION_BYTES + tag_bytes_of(w));
     if (definitions > HS_FETCHER_BYTES_MAX)
         definitions = HS_FETCHER_BYTES_MAX;
     if (instances > 0)
-        sum += print_part("instances and definitions",
+        sum += print_part(s, "instances_mib", "instances and definitions",
                           (instances * CATALOG_BYTES + definitions) / mib);
     struct daemon_listings l = daemon_listings(d);
     double port_bytes = (double)hs_render_allowance((size_t)l.reply_bytes) + l.copy_bytes;
     if (l.ports_n > 0)
-        sum += print_part("readers of long listings", l.ports_n * port_bytes / mib);
+        sum +=
+            print_part(s, "listings_mib", "readers of long listings", l.ports_n * port_bytes / mib);
     return sum;
 }
 
 /* The servers of HTTP and DNS read all input at once, so only their output stays in a socket. */
-static double print_sockets(const struct hs_conf *c)
+static double print_sockets(struct hs_sheet *s, const struct hs_conf *c)
 {
     enum {
         BUS_MIB = 32, /* 1 MiB of unacknowledged runs from and to each of 16 neighbours */
@@ -93,47 +95,54 @@ static double print_sockets(const struct hs_conf *c)
                      (c->consul_port != 0) * CONSUL_CLIENTS;
     double bytes = (double)c->maxclients * (HS_SOCKET_SEND_BYTES + HS_SOCKET_BUFFER_BYTES) +
                    readers * HS_SOCKET_SEND_BYTES;
-    double sum = print_part("sockets of clients", bytes / mib);
+    double sum = print_part(s, "client_sockets_mib", "sockets of clients", bytes / mib);
 
-    return sum + print_part("sockets of the bus", BUS_MIB);
+    return sum + print_part(s, "bus_sockets_mib", "sockets of the bus", BUS_MIB);
 }
 
-double daemon_print_worst_case(const struct daemon *d)
+double daemon_explain_worst_case(struct hs_sheet *s, const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
     const double mib = 1 << 20, nodes = d->loaded.explain_nodes, clients = c->maxclients;
     double sessions = (c->tls_cluster ? 2 * nodes : 0) + (c->tls_port != 0 ? clients : 0), sum = 0;
     bool is_secure = c->tls_cluster || hs_conf_has_key(c);
 
-    printf("\nWith every buffer at its limit at once, including the kernel's socket buffers:\n\n");
-    sum += print_part("process and member tables", PROCESS_MIB + nodes * NODE_BYTES / mib);
-    sum += print_instances(d);
-    sum += print_part("receive buffers (reactors)", (double)d->reactors_n * REACTOR_MIB);
-    sum += print_part("send buffers of the bus",
+    hs_sheet_section(s, "worst_case");
+    hs_sheet_prose(
+        s, "\nWith every buffer at its limit at once, including the kernel's socket buffers:\n\n");
+    sum += print_part(s, "process_mib", "process and member tables",
+                      PROCESS_MIB + nodes * NODE_BYTES / mib);
+    sum += print_instances(s, d);
+    sum += print_part(s, "receive_buffers_mib", "receive buffers (reactors)",
+                      (double)d->reactors_n * REACTOR_MIB);
+    sum += print_part(s, "send_buffers_mib", "send buffers of the bus",
                       HS_OWNER_SEND_BYTES / mib + (is_secure ? RUN_CIPHER_MIB : 0));
-    sum +=
-        print_part("repair buffer of PUBLISH", HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX + RUN_INDEX_MIB);
+    sum += print_part(s, "repair_buffer_mib", "repair buffer of PUBLISH",
+                      HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX + RUN_INDEX_MIB);
     /* The log's messages, and their encoded copies while one reactor is ahead of another. */
-    sum += print_part("messages for subscribers",
+    sum += print_part(s, "deliveries_mib", "messages for subscribers",
                       (d->reactors_n > 1 ? 2 : 1) * HS_DELIVERIES_BYTES / mib);
-    sum += print_part("idle clients (maxclients)", clients * CLIENT_BYTES / mib);
+    sum += print_part(s, "idle_clients_mib", "idle clients (maxclients)",
+                      clients * CLIENT_BYTES / mib);
     if (sessions > 0)
-        sum += print_part("TLS sessions", sessions * TLS_BYTES / mib);
+        sum += print_part(s, "tls_sessions_mib", "TLS sessions", sessions * TLS_BYTES / mib);
     if (c->metrics_port != 0)
-        sum += print_part("HTTP requests", HTTP_MIB);
+        sum += print_part(s, "http_mib", "HTTP requests", HTTP_MIB);
     if (c->dns_port != 0)
-        sum += print_part("DNS replies", DNS_MIB);
+        sum += print_part(s, "dns_mib", "DNS replies", DNS_MIB);
     if (c->consul_port != 0)
-        sum += print_part("Consul API", CONSUL_MIB);
-    sum += print_sockets(c);
+        sum += print_part(s, "consul_mib", "Consul API", CONSUL_MIB);
+    sum += print_sockets(s, c);
     if (c->maxmemory_clients == 0) {
-        printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
+        hs_sheet_figure(s, "total_mib", INFINITY, "worst case",
+                        "unlimited, because maxmemory-clients is 0");
         return INFINITY;
     }
-    sum += print_part("subscriptions",
+    sum += print_part(s, "subscriptions_mib", "subscriptions",
                       ((double)c->maxmemory_clients + clients * HS_COMMANDS_SUBSCRIPTIONS_BYTES) /
                           mib);
     /* An estimate of what the allocator keeps of buffers that have grown or were freed. */
-    sum += print_part("maxmemory-clients, and slack", (double)c->maxmemory_clients / mib * 5 / 3);
-    return print_part("worst case", sum);
+    sum += print_part(s, "client_buffers_mib", "maxmemory-clients, and slack",
+                      (double)c->maxmemory_clients / mib * 5 / 3);
+    return print_part(s, "total_mib", "worst case", sum);
 }

@@ -62,9 +62,11 @@ TEST(help_prints_every_directive)
     dup2(fileno(f), STDOUT_FILENO);
     hs_conf_print_help();
     hs_conf_print_version();
-    hs_conf_print_explain(&conf, 100, &(struct hs_conf_workload){0});
+    struct hs_sheet sheet = {0};
+    hs_conf_explain(&sheet, &conf, 100, &(struct hs_conf_workload){0});
     conf.node_timeout_ms = 5000;
-    hs_conf_print_explain(&conf, 1000, &(struct hs_conf_workload){0});
+    hs_conf_explain(&sheet, &conf, 1000, &(struct hs_conf_workload){0});
+    ck_assert(hs_sheet_print(&sheet));
     fflush(stdout);
     dup2(saved, STDOUT_FILENO);
     rewind(f);
