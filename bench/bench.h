@@ -39,7 +39,8 @@ enum handle_kind {
     HANDLE_CLIENT,
     HANDLE_PORT,
     HANDLE_SERVER,
-    HANDLE_WATCHER
+    HANDLE_WATCHER,
+    HANDLE_HEARER
 };
 
 struct handle { /* the first member of everything an epoll set points to */
@@ -309,6 +310,7 @@ int dispatch_run(const struct options *o, struct result *r, struct sample *sampl
 int broadcast_run(const struct options *o);
 int check_run(const struct options *o);
 int compare_run(const struct options *o);
+int tune_run(const struct options *o);
 int echo_serve(uint16_t port, uint32_t reply_len); /* returns only on failure */
 int echo_run(const struct options *o, struct result *r);
 

@@ -23,6 +23,14 @@ static bool is_writable(const char *path)
     return false;
 }
 
+static bool save_json(const struct options *o, const struct result *r)
+{
+    struct hs_buffer out = {0};
+
+    report_json(&out, o, r);
+    return report_json_save(&out, o);
+}
+
 static int run_once(const struct options *o)
 {
     struct sample *samples = calloc(SAMPLES_MAX, sizeof(*samples));
@@ -33,7 +41,7 @@ static int run_once(const struct options *o)
     int status = dispatch_run(o, &r, samples);
     if (r.is_complete) {
         report_text(report_stream(o), o, &r);
-        if ((o->json != NULL && !report_json(o, &r)) ||
+        if ((o->json != NULL && !save_json(o, &r)) ||
             (o->plot != NULL && !report_svg(o, &r, samples)))
             status = 2;
     }
@@ -48,20 +56,22 @@ int main(int argc, char **argv)
 
     if (!options_parse(&o, argc, hs_arguments_copy(argc, argv), &status))
         return status;
+    o.words = argv;
     /* In join mode, dispatch_run() first asks the target whether it is a fleet member. */
     if (o.mode != MODE_JOIN || o.compare[0] != NULL || o.echo_port != 0)
         options_name_ignored(&o, TARGET_UNKNOWN);
     (void)signal(SIGPIPE, SIG_IGN);
     if (o.echo_port != 0)
         return echo_serve((uint16_t)o.echo_port, o.reply_len);
-    if (o.compare[0] != NULL && (o.json != NULL || o.plot != NULL))
-        fputs("hearsay-bench: --compare prints a table, and ignores --json and --plot\n", stderr);
-    else if ((o.json != NULL && strcmp(o.json, "-") != 0 && !is_writable(o.json)) ||
-             !is_writable(o.plot))
+    if (options_start_targets(&o))
+        o.plot = NULL;
+    if ((o.json != NULL && strcmp(o.json, "-") != 0 && !is_writable(o.json)) ||
+        !is_writable(o.plot))
         return 2;
     if (o.compare[0] != NULL || o.mode != MODE_ECHO)
         interrupt_catch();
-    status = o.compare[0] != NULL       ? compare_run(&o)
+    status = o.tune != NULL             ? tune_run(&o)
+             : o.compare[0] != NULL     ? compare_run(&o)
              : o.mode == MODE_BROADCAST ? broadcast_run(&o)
              : o.mode == MODE_CHECK     ? check_run(&o)
                                         : run_once(&o);

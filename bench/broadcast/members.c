@@ -128,8 +128,8 @@ int members_connect(struct broadcast *b)
         return refuse("not enough memory for %u members", b->members_n);
     list(t->reply, members);
     qsort(members, b->members_n, sizeof(*members), by_id);
-    memcpy(b->result.target_version, t->version, VERSION_TEXT_SIZE);
     b->failed_n = options_has(b->o, "within") ? count_failed(t) : 0;
+    target_describe(t, &b->result);
     int status = start(b, members, false);
     if (status == 0)
         status = start(b, members, true);

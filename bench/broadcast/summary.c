@@ -19,13 +19,12 @@ static void write_asks(FILE *f, const struct totals *t)
     fprintf(f, "miscounted     %" PRIu64 "\n", t->miscounted);
 }
 
-static void write_asks_json(FILE *f, const struct totals *t)
+static void write_asks_json(struct hs_buffer *out, const struct totals *t)
 {
-    struct result confirmation = {0};
-    set_latencies(&confirmation, &t->confirmation);
-    report_json_latency(f, "confirmed", &confirmation);
-    report_json_number(f, "incomplete", (double)t->incomplete);
-    report_json_number(f, "miscounted", (double)t->miscounted);
+    struct histogram_copy confirmation = histogram_read(&t->confirmation);
+    report_json_latency(out, "confirmed", &confirmation);
+    report_json_number(out, "incomplete", (double)t->incomplete);
+    report_json_number(out, "miscounted", (double)t->miscounted);
 }
 
 static void write_text(FILE *f, const struct broadcast *b, const struct result *reach_all)
@@ -104,16 +103,16 @@ static bool write_json(const struct broadcast *b, const struct result *reach_all
         {"client_bytes", (double)b->client_bytes},
         {"own_cpu_s", r->own_cpu_s},
     };
-    FILE *f = report_json_begin(b->o, r);
-    if (f == NULL)
-        return false;
+    struct hs_buffer out = {0};
+    report_json_begin(&out, b->o, r);
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
-        fprintf(f, ",\n  \"%s\": %.15g", fields[i].name, fields[i].value);
-    report_json_latency(f, "latency", r);
-    report_json_latency(f, "reach_all", reach_all);
+        report_json_number(&out, fields[i].name, fields[i].value);
+    report_json_latency(&out, "latency", &r->latency);
+    report_json_latency(&out, "reach_all", &reach_all->latency);
     if (b->o->has_asks)
-        write_asks_json(f, t);
-    return report_json_end(f);
+        write_asks_json(&out, t);
+    hs_json_close(&out, '}');
+    return report_json_save(&out, b->o);
 }
 
 int summary_write(struct broadcast *b)

@@ -120,6 +120,7 @@ static int judge(struct check *c)
         return refuse("check mode needs hearsayd, and HEARSAY STATUS failed: %s", c->target.error);
     if (c->not_joined[0] != '\0')
         return refuse("the target is not a member of its fleet: %s", c->not_joined);
+    target_describe(&c->target, &c->result);
     if (exchange_open(c) != 0)
         return 2;
     c->expected_n = o->members;

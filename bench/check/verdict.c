@@ -112,71 +112,65 @@ static void write_text(FILE *f, const struct check *c, const struct step *shown)
         fprintf(f, "%s\n", verdict_of(c));
 }
 
-static bool json_reasons(FILE *f, const struct check *c)
+static void json_reasons(struct hs_buffer *out, const struct check *c)
 {
     char *text = NULL;
     size_t len = 0;
     FILE *lines = open_memstream(&text, &len);
 
-    if (lines == NULL)
-        return false;
-    print_reasons(lines, c, "");
-    bool is_whole = fclose(lines) == 0;
-
-    fputs(",\n  \"reasons\": [", f);
-    for (size_t at = 0, n; is_whole && at < len; at += n + 1) {
+    if (lines != NULL)
+        print_reasons(lines, c, "");
+    if (lines == NULL || fclose(lines) != 0)
+        out->failed = true;
+    hs_json_open(out, "reasons", '[');
+    for (size_t at = 0, n; !out->failed && at < len; at += n + 1) {
         n = strcspn(text + at, "\n");
-        fputs(at > 0 ? ", " : "", f);
-        hs_json_print(f, text + at, n);
+        hs_json_text(out, NULL, text + at, n);
     }
-    fputs("]", f);
+    hs_json_close(out, ']');
     free(text);
-    return is_whole;
 }
 
-static void json_missing(FILE *f, const struct member_list *missing)
+static void json_missing(struct hs_buffer *out, const struct member_list *missing)
 {
-    fputs(",\n  \"missing\": [", f);
+    hs_json_open(out, "missing", '[');
     for (const struct named_member *m = missing->all; m < missing->all + missing->n; m++) {
-        fprintf(f, "%s\n    {\"name\": ", m > missing->all ? "," : "");
-        hs_json_print(f, m->name, strlen(m->name));
-        fputs(", \"zone\": ", f);
-        hs_json_print(f, m->zone, strlen(m->zone));
-        fputs(", \"reason\": ", f);
-        hs_json_print(f, m->reason, strlen(m->reason));
-        fputs("}", f);
+        hs_json_open(out, NULL, '{');
+        hs_json_string(out, "name", m->name);
+        hs_json_string(out, "zone", m->zone);
+        hs_json_string(out, "reason", m->reason);
+        hs_json_close(out, '}');
     }
-    fputs("]", f);
+    hs_json_close(out, ']');
 }
 
 static bool write_json(const struct check *c, const struct step *shown)
 {
     const struct result *r = &c->result;
-    FILE *f = report_json_begin(c->o, r);
+    struct hs_buffer out = {0};
 
-    if (f == NULL)
-        return false;
-    report_json_text(f, "verdict", verdict_of(c));
-    bool is_whole = json_reasons(f, c);
-
-    json_missing(f, &c->missing);
-    report_json_number(f, "members", c->listed.n);
-    report_json_number(f, "confirmed", shown->confirmed_min != UNSET ? shown->confirmed_min : 0);
-    report_json_number(f, "planned_per_s", shown->rate);
-    report_json_number(f, "payload_bytes", c->o->payload_len);
-    report_json_number(f, "within_ms", c->o->within_ms);
-    report_json_number(f, "measured_s", r->measured_s);
-    report_json_number(f, "published", (double)shown->published_n);
-    report_json_number(f, "rate_per_s", result_rate(c->o, r));
-    report_json_number(f, "unsent", (double)shown->unsent_n);
-    report_json_number(f, "asks", (double)shown->timed_n);
-    report_json_number(f, "asks_late", (double)shown->late_n);
-    report_json_latency(f, "latency", r);
+    report_json_begin(&out, c->o, r);
+    hs_json_string(&out, "verdict", verdict_of(c));
+    json_reasons(&out, c);
+    json_missing(&out, &c->missing);
+    hs_json_uint(&out, "members", c->listed.n);
+    hs_json_uint(&out, "confirmed", shown->confirmed_min != UNSET ? shown->confirmed_min : 0);
+    report_json_number(&out, "planned_per_s", shown->rate);
+    hs_json_uint(&out, "payload_bytes", c->o->payload_len);
+    hs_json_uint(&out, "within_ms", c->o->within_ms);
+    report_json_number(&out, "measured_s", r->measured_s);
+    hs_json_uint(&out, "published", shown->published_n);
+    report_json_number(&out, "rate_per_s", result_rate(c->o, r));
+    hs_json_uint(&out, "unsent", shown->unsent_n);
+    hs_json_uint(&out, "asks", shown->timed_n);
+    hs_json_uint(&out, "asks_late", shown->late_n);
+    report_json_latency(&out, "latency", &r->latency);
     if (c->o->ramp != RAMP_NONE)
-        report_json_ramp(f, &r->ramp);
+        report_json_ramp(&out, &r->ramp);
     else
-        report_json_limit(f, r->ramp.limited_by);
-    return report_json_end(f) && is_whole;
+        report_json_limit(&out, r->ramp.limited_by);
+    hs_json_close(&out, '}');
+    return report_json_save(&out, c->o);
 }
 
 int verdict_write(struct check *c, const struct step *shown)
@@ -188,7 +182,6 @@ int verdict_write(struct check *c, const struct step *shown)
     r->measured_s = shown->measured_s;
     r->counts[N_MESSAGES] = shown->published_n;
     result_set_latencies(r, &shown->latency);
-    memcpy(r->target_version, c->target.version, VERSION_TEXT_SIZE);
     write_text(begin_text(c), c, shown);
     if ((o.json != NULL && !write_json(c, shown)) ||
         (o.plot != NULL && !report_svg(&o, r, c->samples)))

@@ -1,183 +1,249 @@
-/* help.c - the text of --help, from which the man page and the completions are generated. */
+/* help.c - --help. The man page and the completions are generated from `--help all`. */
+#include "uses.h"
+
+#include "hearsay/buffer.h"
+
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
-#include "options.h"
+enum { WIDTH = 98, INDENT = 25 };
 
-static const char options[] =
-    "usage: hearsay-bench --target HOST:PORT [OPTION...]\n"
-    "       hearsay-bench --compare 'COMMAND A' 'COMMAND B' [OPTION...]\n"
+#define NODE "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes\n"
+#define MEMBER \
+    "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes --fleet test --bind 127.0.0.1\n"
+#define REPLIES \
+    "0 if all replies were correct, 1 if some were wrong, 2 if the benchmark could not run."
+
+static const struct topic {
+    const char *name;
+    uint32_t bits;
+    const char *about, *example, *status;
+} topics[] = {
+    {"tune", TUNE | FLEET_MESSAGES | FLEET_QUERIES,
+     "Measures what a fleet member costs with the configuration in FILE, and then with the few "
+     "flags that matter for the load. It recommends a flag only if the gain exceeds the spread, "
+     "and the latencies stay within --within. The member runs from a copy of the file on loopback, "
+     "with its own directory, ports, key and fleet name, and without seeds or checks.",
+     "  hearsay-bench --tune prod.conf --nodes 3000 --zones 3 --churn 20 --rate 500 --within "
+     "100ms\n",
+     "0 with an answer, 1 if the load is too high or a reply was wrong, 2 if nothing could be "
+     "measured."},
+    {"compare", COMPARISON,
+     "Starts two servers in turn, and measures each with the options of any --mode but broadcast "
+     "and check. Or compares the saved results of two runs of one mode.",
+     "  hearsay-bench --mode flood --compare 'hearsayd --port {port}' \\\n"
+     "      'redis-server --port {port} --cluster-enabled yes'\n"
+     "  hearsay-bench --compare before.json after.json\n",
+     REPLIES},
+    {"fleet", FLEET | FLEET_MESSAGES | FLEET_QUERIES,
+     "Loads one fresh fleet member with the changes, queries and broadcasts of emulated members.",
+     MEMBER "  hearsay-bench --target localhost:7100 --mode fleet --nodes 5000 --churn 25\n",
+     REPLIES " It is also 1 if over 1 % of the queries stay unanswered, if a change is overdue, if "
+             "no step of --ramp holds, or if a run without --ramp misses a given --within."},
+    {"check", CHECK,
+     "Publishes through one member of a running fleet, and measures how soon all members confirm. "
+     "Changes no state.",
+     "  hearsay-bench --target localhost:7380 --mode check --members 100 --rate 100 --within 1s\n",
+     "0 for PASS, 1 for FAIL, 2 if the check could not run."},
+    {"broadcast", BROADCAST | PUBLISHES,
+     "Publishes and subscribes on the client ports of a running fleet or cluster, and checks every "
+     "delivery. Changes no state.",
+     "  hearsay-bench --target localhost:7380 --mode broadcast --rate 1000 --duration 3s\n",
+     REPLIES " It is also 1 if the run misses a given --within."},
+    {"subscribers", SUBSCRIBERS,
+     "Publishes to many subscribers on one server, and checks every delivery. Changes no state.",
+     NODE "  hearsay-bench --target localhost:7100 --mode subscribers --subscribers 5000\n",
+     REPLIES},
+    {"join", JOIN | FLEET_JOIN,
+     "Measures how long one fresh node takes to form a cluster with emulated peers. With a fleet "
+     "member as the target, all peers join through that member.",
+     MEMBER "  hearsay-bench --target localhost:7100 --mode join --nodes 1000\n", REPLIES},
+    {"steady", STEADY,
+     "Emulates a cluster with slots at rest against one fresh node: one PING per link every half "
+     "node timeout.",
+     NODE "  hearsay-bench --target localhost:7100 --mode steady --nodes 1000\n", REPLIES},
+    {"flood", FLOOD, "Sends one fresh node as many PINGs as --links and --window allow.",
+     NODE "  hearsay-bench --target localhost:7100 --mode flood --duration 3s\n", REPLIES},
+    {"storm", STORM,
+     "Crashes a share of the emulated peers at once, and measures how soon one fresh node detects "
+     "them.",
+     NODE "  hearsay-bench --target localhost:7100 --mode storm --kill 33\n", REPLIES},
+    {"publish", PUBLISH,
+     "Clients publish on one fresh node, and its emulated peers count the deliveries.",
+     NODE "  hearsay-bench --target localhost:7100 --mode publish --nodes 100\n", REPLIES},
+    {"topology", TOPOLOGY,
+     "Clients read CLUSTER SLOTS, SHARDS or NODES from one fresh node among emulated peers.",
+     NODE "  hearsay-bench --target localhost:7100 --mode topology --command SHARDS\n", REPLIES},
+    {"echo", ECHO,
+     "Sends traffic like that of flood mode to an echo server on IPv4 loopback, as a baseline.",
+     "  hearsay-bench --echo 7100 &\n"
+     "  hearsay-bench --target 127.0.0.1:7100 --mode echo\n",
+     REPLIES},
+};
+
+enum { TOPICS = sizeof(topics) / sizeof(topics[0]) };
+
+static const char usage[] =
+    "usage: hearsay-bench --tune FILE [OPTION...]\n"
+    "       hearsay-bench --mode MODE --target HOST:PORT [OPTION...]\n"
+    "       hearsay-bench --compare A B [OPTION...]\n"
     "\n"
-    "Emulates all other members of a cluster against one fresh node (hearsayd, redis-server or\n"
-    "valkey-server). Checks every reply, and reports rate, latency, CPU and memory.\n"
-    "The modes check, broadcast and subscribers instead act as clients, and change nothing.\n"
-    "\n"
-    "  --target HOST:PORT   Client port of the node. HOST is a name, IPv4 or [IPv6]. A redis\n"
-    "                       or rediss URL also works.\n"
-    "  --bus-port PORT      Bus port of the node (default: the port that it announces).\n"
-    "  --target-pid PID     Process to measure (default: the one listening on the port).\n"
-    "  --peer-port PORT     First bus port of the peers, unless the target is on IPv4\n"
-    "                       loopback (default 20000).\n"
-    "  -a, --pass PASSWORD  Password. The variable REDISCLI_AUTH is safer.\n"
-    "  --pass-file FILE     File that holds the password.\n"
-    "  --user NAME          ACL user name.\n"
-    "  --tls                Connect to the client port with TLS.\n"
-    "  --cacert FILE        Certificate authority to trust (default: the system's).\n"
-    "  --cacertdir DIR      Directory of certificate authorities to trust.\n"
-    "  --cert FILE          Certificate for the client port, and for a bus that uses TLS.\n"
-    "  --key FILE           Private key of the certificate.\n"
-    "  --sni NAME           Server name to send in the TLS handshake on the client port.\n"
-    "  --insecure           Do not verify the target's certificate.\n"
-    "  --cluster-key-file FILE  Shared key of the target's bus.\n";
-
-static const char load[] =
-    "  --peers N            Emulated peers, 2 to 16000 (default 1000).\n"
-    "  --nodes N            The same as --peers.\n"
-    "  --peer-type TYPE     redis     a full mesh of Redis servers (default)\n"
-    "                       hearsayd  a sparse mesh of hearsayd nodes\n"
-    "  --mode MODE          steady    one PING per link every half node timeout (default)\n"
-    "                       flood     as many PINGs as --links and --window allow\n"
-    "                       storm     --kill percent of the peers crash at once\n"
-    "                       publish   clients publish, and the peers count deliveries\n"
-    "                       topology  clients read CLUSTER SLOTS, SHARDS or NODES\n"
-    "                       join      measure only how long the cluster takes to form. With a\n"
-    "                                 fleet member as the target, all peers join through it\n"
-    "                       fleet     a fleet with changes, DNS queries and broadcasts\n"
-    "                       echo      similar traffic to an --echo server, as a baseline\n"
-    "                       broadcast  publish and subscribe on a running cluster\n"
-    "                       subscribers  publish to many subscribers on the target itself\n"
-    "                       check     judge a running fleet through one member: PASS or FAIL\n"
-    "  --links N            Peers that also connect to the target (default: 64 in flood\n"
-    "                       mode, 0 in topology mode, otherwise all, or 3 hearsayd peers).\n"
-    "                       For a fleet in join mode, the peers that join at the same time.\n"
-    "  --window N           Requests in flight per connection, 1 to 64 (default: 4 in flood\n"
-    "                       mode, 32 in publish mode, otherwise 1). In broadcast mode, up to\n"
-    "                       8192 undelivered messages per publisher (default 250). The same\n"
-    "                       in check mode, and in subscribers mode (default: 16 per channel).\n"
-    "  --clients N          Client connections (default: 16 for topology, 4 for publish).\n"
-    "  --threads N          Threads of the load generator (default 1).\n"
-    "  --warmup TIME        Time before measuring (default 2s; with --full-rate, half a\n"
-    "                       node timeout plus 1s; 6s in fleet mode).\n"
-    "  --duration TIME      Time to measure (default 10s). By default a storm runs until all\n"
-    "                       crashes are detected, at most five node timeouts plus 10s. Fleet mode\n"
-    "                       first measures half as long without changes, at most 5s.\n"
-    "  --node-timeout TIME  The target's cluster-node-timeout (default 15s).\n"
-    "  --form-timeout TIME  Limit for the target to connect to all peers (default 120s).\n"
-    "  --full-rate          Omit timestamps from gossip, so that the target must PING every\n"
-    "                       peer each half node timeout.\n"
-    "  --kill PERCENT       In storm mode, the share of peers that crash (default 33). In fleet\n"
-    "                       mode, the share that crashes in addition to --churn (default 0).\n"
-    "  --silent             In storm mode, peers report no failures. The target must suspect\n"
-    "                       the crashed peers but mark none as failed.\n"
-    "  --suspect PERCENT    In flood mode, the share of peers that crash first and remain\n"
-    "                       suspected, 0 to 50 (default 0).\n"
-    "  --fragmented         Interleave the peers' slots, so that each slot is its own range.\n"
-    "  --light              In publish mode, peers accept Valkey 8's light message header.\n"
-    "  --answer             Peers answer PING and INFO on port 6379, for measuring a guard.\n"
-    "  --command WORD       In topology mode, SLOTS, SHARDS or NODES (default SLOTS).\n"
-    "  --payload BYTES      In publish mode, the message size, 1 to 4000 (default 64). In\n"
-    "                       broadcast and subscribers mode, 16 to 1000000. In fleet and check\n"
-    "                       mode, 1 to 1000000.\n";
-
-static const char broadcast[] =
-    "  --publishers N       In broadcast mode, members to publish on (default 4). In fleet mode,\n"
-    "                       emulated members that share --rate, up to --nodes (default 1). In\n"
-    "                       subscribers mode, connections (default 4).\n"
-    "  --subscribers N      In broadcast mode, members to subscribe on (default 16). In\n"
-    "                       subscribers mode, connections, 1 to 16000 (default 1000).\n"
-    "  --channels N         In subscribers mode, channels that share the subscribers (default 1).\n"
-    "  --members N          In check mode, fail with fewer members (default: all members that\n"
-    "                       have not left).\n"
-    "  --rate N             In broadcast mode, messages per second of all publishers together\n"
-    "                       (default 1000). With 0, only --window limits the rate. In fleet mode,\n"
-    "                       messages per second that the target must relay (default: none). The\n"
-    "                       default is 0 in subscribers mode, and 100 in check mode.\n"
-    "  --asks N             Selects broadcast mode, and sends N times HEARSAY ASK per second in\n"
-    "                       place of PUBLISH. With 0, each of the --publishers asks without a "
-    "pause.\n"
-    "  --messages N         In broadcast mode, measure this many messages instead of 10s.\n"
-    "  --loss-timeout TIME  The wait for a message, a change, a reply or the end of a backlog\n"
-    "                       (default 10s).\n";
-
-static const char fleet[] =
-    "  --services N         In a fleet, service instances per peer, 0 to 64 (default 3).\n"
-    "  --instance-tags N    In a fleet, tags per instance, 0 to 16 (default 0). With tags, or "
-    "with\n"
-    "                       more than 16 instances, peers announce definitions. Registrations\n"
-    "                       and deregistrations are then among the changes.\n"
-    "  --service-size N     In a fleet, instances of each of those services, 1 to 20 (default "
-    "20).\n"
-    "  --zones N            In a fleet, availability zones of the peers (default: none).\n"
-    "  --host-services N    In a fleet, further services that run on every peer (default 0).\n"
-    "  --watchers N         In fleet mode, blocking queries on the target's consul-port, each\n"
-    "                       for one of 100 tags of the first of those services (default 0).\n"
-    "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
-    "                       hosts, check results and tags (default 10, or 0 with --rate).\n"
-    "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"
-    "                       (default 100; --ramp churn sends at least ten per --within).\n"
-    "                       With 0, the delay of changes is not measured.\n"
-    "  --heartbeats N       In fleet mode, timed heartbeats per second, 1 to 1000 (default 10,\n"
-    "                       or 200 with --kill).\n"
-    "  --idle-streams N     In fleet mode, further members that have published once, 0 to 16000\n"
-    "                       (default 0).\n"
-    "  --broadcast-linger TIME  In fleet mode, that setting of the emulated publishers, 0 to\n"
-    "                       100 ms (default 0).\n"
-    "  --no-lost-hosts      In fleet mode, a crash replaces each lost host, so no ask waits.\n"
-    "  --allow-restarts     In fleet mode, keep the fleet running while the target is down.\n"
-    "  --ramp LOAD          In fleet mode, raise churn, queries or rate in steps, and report the\n"
-    "                       highest rate that held. The option of that name sets the first step\n"
-    "                       (default: 100 for churn, otherwise 1000). --warmup and --duration\n"
-    "                       apply to each step (default 500ms and 2s). Check mode raises only\n"
-    "                       the rate, from 100, in steps of 5s.\n"
-    "  --within TIME        The p99 latency that a step of --ramp must keep (default 250ms). Any\n"
-    "                       other run in fleet mode warns if it misses the default, and fails if\n"
-    "                       it misses a given time. Broadcast mode also fails if it misses a\n"
-    "                       given time. In check mode, the p99 time until all members have\n"
-    "                       confirmed (default 1s).\n";
-
-static const char general[] =
-    "  --seed N             Seed for node IDs, gossip, crashed peers and churn (default 1).\n"
-    "  --json FILE          Also write the results as JSON. With -, standard output has only\n"
-    "                       the JSON, and the report goes to standard error.\n"
-    "  --plot FILE.svg      Plot rate and latency over time.\n"
-    "  --compare A B        Start each command in turn, measure it, and print the ratios.\n"
-    "                       {port} and {dir} in a command are replaced.\n"
-    "  --rounds N           Runs per command with --compare (default 3).\n"
-    "  --echo PORT          Run as the server for echo mode.\n"
-    "  --reply BYTES        In echo mode, the size of each reply. Set it on both sides.\n"
-    "  --help  --version\n"
+    "Measures hearsayd, redis-server or valkey-server under load, and checks every reply.\n"
     "\n";
 
-static const char notes[] =
-    "TIME has a unit, as in 500ms, 1.5s or 2min. A bare number means seconds, but milliseconds\n"
-    "for --node-timeout and --broadcast-linger. --churn, --queries and --rate take fractions,\n"
-    "such as 0.5. The tool names the options that a run ignores on standard error.\n"
-    "\n"
-    "Except in check, broadcast and subscribers mode, the target must be fresh.\n"
-    "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"
-    "CLUSTER RESET HARD before and after the run, also after SIGINT or SIGTERM. If the tool is\n"
-    "killed, send that command yourself. A target on another machine must be able to connect to\n"
-    "this machine, on one port per peer.\n"
-    "\n"
-    "Examples:\n"
-    "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes\n"
-    "  hearsay-bench --target localhost:7100 --mode flood --duration 3s\n"
-    "  hearsay-bench --target localhost:7100 --mode broadcast --duration 3s\n"
-    "  hearsay-bench --target localhost:7100 --mode check --duration 3s\n"
-    "  hearsay-bench --mode flood --compare 'hearsayd --port {port}' \\\n"
-    "      'redis-server --port {port} --cluster-enabled yes'\n"
-    "\n"
-    "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n"
-    "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered, if a\n"
-    "change does not show within --loss-timeout, if no step of --ramp holds, or if a run\n"
-    "without --ramp misses a given --within. With --within, broadcast mode also exits with 1 on\n"
-    "unsent messages and unreachable members. Check mode exits with 0 for PASS and 1 for FAIL.\n";
+static const char help_options[] =
+    "  --help [TOPIC]         The options, an example and the report of a MODE, of tune or of\n"
+    "                         compare. The topic all lists every option.\n"
+    "  --version              Print the version.\n";
 
-void help_print(void)
+static const char examples[] =
+    "\nExamples:\n"
+    "  hearsay-bench --tune prod.conf --nodes 3000 --churn 20 --rate 500\n"
+    "  hearsay-bench --target localhost:7380 --mode check\n"
+    "  hearsay-bench --help fleet\n";
+
+static const char values[] =
+    "TIME has a unit, as in 500ms, 1.5s or 2min. A bare number means seconds, but milliseconds for "
+    "--node-timeout and --broadcast-linger. Rates take fractions, such as 0.5. The tool names the "
+    "options that a run ignores on standard error.";
+
+static const char fresh_target[] =
+    "To emulate peers, the tool needs a fresh target. A node that belongs to a cluster, holds data "
+    "or is a guard is refused. Any other node gets CLUSTER RESET HARD before and after the run, "
+    "also "
+    "after SIGINT or SIGTERM. If the tool is killed, send that command yourself. A target on "
+    "another "
+    "machine must be able to connect to this machine, on one port per peer.";
+
+/* The first line continues one that has `indent` columns already. */
+static void print_wrapped(int indent, const char *text)
 {
-    fputs(options, stdout);
-    fputs(load, stdout);
-    fputs(broadcast, stdout);
-    fputs(fleet, stdout);
-    fputs(general, stdout);
-    fputs(notes, stdout);
+    size_t room = (size_t)(WIDTH - indent);
+
+    for (int margin = 0; *text != '\0'; margin = indent) {
+        size_t n = strcspn(text, "\n");
+        const char *blank = n > room ? memrchr(text, ' ', room + 1) : NULL;
+
+        n = blank != NULL ? (size_t)(blank - text) : n;
+        printf("%*s%.*s\n", margin, "", (int)n, text);
+        text += n + (text[n] != '\0');
+    }
+}
+
+static void print_paragraph(const char *start, const char *text)
+{
+    char whole[1024];
+
+    snprintf(whole, sizeof(whole), "%s%s", start, text);
+    putchar('\n');
+    print_wrapped(0, whole);
+}
+
+static void print_item(const char *head, const char *text)
+{
+    if (strlen(head) + strlen("    ") > INDENT)
+        printf("  %s\n%*s", head, INDENT, "");
+    else
+        printf("  %-*s", INDENT - 2, head);
+    print_wrapped(INDENT, text);
+}
+
+static bool is_same_option(const struct use *u, const struct use *other)
+{
+    return other->name != NULL && strcmp(u->name, other->name) == 0;
+}
+
+static void print_option(const struct use *u, bool is_continued, const char *text)
+{
+    char head[64] = "";
+
+    if (!is_continued)
+        snprintf(head, sizeof(head), "%s--%s%s%s", strcmp(u->name, "pass") == 0 ? "-a, " : "",
+                 u->name, u->more[0] != '\0' ? " " : "", u->more);
+    print_item(head, text);
+}
+
+static bool chooses_topic(const struct use *u)
+{
+    return strcmp(u->name, "tune") == 0 || strcmp(u->name, "compare") == 0 ||
+           strcmp(u->name, "mode") == 0;
+}
+
+/* An option with several meanings names the topics of each. */
+static void print_meanings(const struct use *first)
+{
+    for (const struct use *u = first; is_same_option(first, u); u++) {
+        char text[1024];
+        struct hs_buffer out = hs_buffer_fixed(text, sizeof(text));
+
+        for (size_t i = 0; is_same_option(first, first + 1) && i < TOPICS; i++)
+            if ((topics[i].bits & u->users) != 0)
+                hs_buffer_printf(&out, "%s%s", out.n > 0 ? ", " : "For ", topics[i].name);
+        hs_buffer_printf(&out, "%s%s", out.n > 0 ? ": " : "", u->text);
+        print_option(u, u != first, text);
+    }
+}
+
+static void print_overview(bool has_all)
+{
+    fputs(usage, stdout);
+    for (const struct use *u = option_uses; u->name != NULL; u++)
+        if ((has_all || chooses_topic(u)) && (u == option_uses || !is_same_option(u, u - 1)))
+            print_meanings(u);
+    fputs(help_options, stdout);
+    if (has_all) {
+        print_paragraph("", values);
+        print_paragraph("", fresh_target);
+    }
+    fputs(examples, stdout);
+    if (has_all)
+        print_paragraph("Exit status: ", REPLIES " --help MODE has the further rules of a mode.");
+}
+
+static void print_topic(const struct topic *t)
+{
+    bool has_target = (t->bits & (TUNE | COMPARISON)) == 0;
+    const struct use *last = NULL;
+
+    if (has_target)
+        printf("usage: hearsay-bench --mode %s --target HOST:PORT [OPTION...]\n", t->name);
+    else
+        printf("usage: hearsay-bench --%s %s [OPTION...]\n", t->name,
+               t->bits == COMPARISON ? "A B" : "FILE");
+    print_paragraph("", t->about);
+    printf("\nExample:\n%s\nOptions:\n", t->example);
+    for (const struct use *u = option_uses; u->name != NULL; u++) {
+        if ((u->users & (t->bits | (has_target ? OWN_TARGET : 0))) == 0 ||
+            strcmp(u->name, "mode") == 0)
+            continue;
+        print_option(u, last != NULL && is_same_option(u, last), u->text);
+        last = u;
+    }
+    print_paragraph("", values);
+    printf("\nLines of the report, and their fields in the JSON:\n");
+    for (const struct use *u = line_uses; u->name != NULL; u++) {
+        char text[1024];
+        snprintf(text, sizeof(text), "%s [%s]", u->text, u->more);
+        if ((u->users & t->bits) != 0)
+            print_item(u->name, text);
+    }
+    if ((t->bits & EMULATED) != 0)
+        print_paragraph("", fresh_target);
+    print_paragraph("Exit status: ", t->status);
+}
+
+bool help_print(const char *topic)
+{
+    if (topic == NULL || strcasecmp(topic, "all") == 0) {
+        print_overview(topic != NULL);
+        return true;
+    }
+    for (size_t i = 0; i < TOPICS; i++) {
+        if (strcasecmp(topic, topics[i].name) == 0) {
+            print_topic(&topics[i]);
+            return true;
+        }
+    }
+    return false;
 }

@@ -4,6 +4,7 @@
 #include "hearsay/definitions.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 enum {
     TOPOLOGY_CLIENTS = 16,
@@ -14,6 +15,8 @@ enum {
     STEP_MS = 2000,
     RAMP_CHURN_FIRST = 100, /* enough changes in one step for a 99th percentile */
     LOOKS_MIN = 10,         /* queries per --within; with fewer, a change mostly waits for one */
+    TUNE_ROUNDS = 5,
+    TUNE_WARMUP_MS = 1000,
     SUBSCRIBERS = 1000,
     CHANNEL_WINDOW =
         16,           /* messages per publisher and channel, so that a socket call carries many */
@@ -53,7 +56,7 @@ static void apply_load_defaults(struct options *o)
     if (o->has_asks)
         o->rate = o->asks;
     set_default(&o->within_ms, 250);
-    set_default(&o->subscribers, 16);
+    set_default(&o->subscribers, is_fleet ? 0 : 16);
     set_default(&o->publishers, is_fleet ? 1 : 4);
     set_default_rate(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
     set_default_rate(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
@@ -90,11 +93,22 @@ static void apply_client_defaults(struct options *o)
     }
 }
 
+/* The load has the defaults of hearsayd --explain. The budget sets the duration. */
+static void apply_tune_defaults(struct options *o)
+{
+    set_default(&o->rounds, TUNE_ROUNDS);
+    set_default(&o->warmup_ms, TUNE_WARMUP_MS);
+    set_default_rate(&o->churn, 10);
+}
+
 void mode_apply_defaults(struct options *o)
 {
     bool clients = o->mode == MODE_TOPOLOGY || o->mode == MODE_PUBLISH;
     bool flood = o->mode == MODE_FLOOD || (o->mode == MODE_ECHO && !o->full_rate);
 
+    if (o->tune != NULL)
+        apply_tune_defaults(o);
+    set_default(&o->rounds, 3);
     apply_client_defaults(o);
     apply_load_defaults(o);
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->links == UNSET)
@@ -141,6 +155,8 @@ static const char *fleet_conflict(const struct options *o)
         return "fleet mode does not support --threads";
     if (o->publishers != UNSET && o->publishers > o->peers)
         return "--publishers must not exceed --peers";
+    if (o->subscribers != UNSET && o->subscribers > 0 && o->payload_len < BROADCAST_PAYLOAD_MIN)
+        return "--subscribers needs a --payload of at least 16 bytes";
     if (o->ramp == RAMP_NONE)
         return NULL;
     if (first == 0)
@@ -174,6 +190,32 @@ static const char *subscribers_conflict(const struct options *o)
     return NULL;
 }
 
+static const char *tune_conflict(const struct options *o)
+{
+    if (o->mode != MODE_FLEET || o->compare[0] != NULL || o->echo_port != 0)
+        return "--tune takes the load of fleet mode, and goes with no other mode or --compare";
+    if (o->port != 0)
+        return "--tune starts its own target, so omit --target";
+    if (o->ramp != RAMP_NONE || (o->kill_percent != UNSET && o->kill_percent > 0))
+        return "--tune measures a steady load, so omit --ramp and --kill";
+    if (o->duration_ms == 0)
+        return "--tune needs a --duration above 0";
+    return o->rounds < 2 ? "--tune needs at least 2 --rounds to know the spread" : NULL;
+}
+
+bool options_compare_files(const struct options *o)
+{
+    for (uint32_t which = 0; which < 2 && o->compare[which] != NULL; which++) {
+        const char *word = o->compare[which], *dot = strrchr(word, '.');
+        struct stat st;
+        bool is_data = stat(word, &st) == 0 && !S_ISDIR(st.st_mode) && (st.st_mode & S_IXUSR) == 0;
+
+        if (is_data || (dot != NULL && strcmp(dot, ".json") == 0 && strchr(word, '{') == NULL))
+            return true;
+    }
+    return false;
+}
+
 const char *mode_conflict(const struct options *o)
 {
     bool has_only_clients =
@@ -181,6 +223,12 @@ const char *mode_conflict(const struct options *o)
     bool has_tls_option = o->tls.ca_file != NULL || o->tls.ca_dir != NULL || o->sni != NULL ||
                           o->tls.key_file != NULL || o->tls.is_insecure;
 
+    if (o->tune != NULL && tune_conflict(o) != NULL)
+        return tune_conflict(o);
+    if (options_compare_files(o))
+        return NULL;
+    if (has_only_clients && o->subscribers == 0)
+        return "--subscribers needs a number, 1 to 16000, in this mode";
     if (o->mode == MODE_BROADCAST && (o->port == 0 || o->compare[0] != NULL))
         return "broadcast mode needs one member of a running cluster in --target, and no --compare";
     if (o->mode == MODE_BROADCAST && o->payload_len < BROADCAST_PAYLOAD_MIN)
@@ -195,10 +243,8 @@ const char *mode_conflict(const struct options *o)
         return "--publishers needs a number, 1 to 1000, in this mode";
     if (!has_only_clients && o->window != UNSET && o->window > WINDOW_MAX)
         return "--window needs a number, 1 to 64, in this mode";
-    if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
+    if (o->port == 0 && !options_start_targets(o) && o->echo_port == 0)
         return "no target given. Name a fresh node with --target HOST:PORT";
-    if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
-        return "--compare prints a table, and no JSON";
     if (o->mode == MODE_FLEET && fleet_conflict(o) != NULL)
         return fleet_conflict(o);
     if (o->instance_tags > 0 && o->services == 0)

@@ -62,7 +62,7 @@ static const char *const formats[] = {
     [RAMP] = "churn, queries or rate",
     [PEER_TYPE] = "redis or hearsayd",
     [COMMAND] = "SLOTS, SHARDS or NODES",
-    [COMPARE] = "two commands",
+    [COMPARE] = "two commands, or two saved results",
 };
 
 #define AT(field) offsetof(struct options, field)
@@ -95,7 +95,7 @@ static const struct row {
     {"links", NUMBER, AT(links), 0, PEERS_MAX},
     {"window", NUMBER, AT(window), 1, BROADCAST_WINDOW_MAX},
     {"publishers", NUMBER, AT(publishers), 1, PEERS_MAX},
-    {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
+    {"subscribers", NUMBER, AT(subscribers), 0, PEERS_MAX},
     {"channels", NUMBER, AT(channels), 1, PEERS_MAX},
     {"members", NUMBER, AT(members), 1, MEMBERS_MAX},
     {"rate", RATE, AT(rate), 0, RATE_MAX},
@@ -136,6 +136,8 @@ static const struct row {
     {"json", TEXT, AT(json), 0, 0},
     {"plot", TEXT, AT(plot), 0, 0},
     {"compare", COMPARE, 0, 0, 0},
+    {"tune", TEXT, AT(tune), 0, 0},
+    {"budget", TIME, AT(budget_ms), 1, 0},
     {"rounds", NUMBER, AT(rounds), 1, ROUNDS_MAX},
     {"echo", NUMBER, AT(echo_port), 1, 65535},
     {"reply", NUMBER, AT(reply_len), 1, 1 << 28},
@@ -149,6 +151,14 @@ _Static_assert((int)ROWS <= OPTIONS_MAX, "options.given has a place for each row
 const char *mode_name(enum mode m)
 {
     return modes[m];
+}
+
+bool options_has(const struct options *o, const char *name)
+{
+    for (size_t i = 0; i < OPTIONS_MAX; i++)
+        if (o->given[i] != NULL && strcmp(name, o->given[i]) == 0)
+            return true;
+    return false;
 }
 
 /* Returns NULL, or what is wrong. `port` is the next argument if that is a number. */
@@ -285,6 +295,16 @@ static void hide_secrets(const struct row *row, const char *value, const char *n
     }
 }
 
+/* The topic follows --help, or else is that of the earlier options. */
+static int show_help(const struct options *o, const char *next)
+{
+    const char *topic = next != NULL && next[0] != '-' ? next
+                        : o->tune != NULL              ? "tune"
+                                                       : modes[o->mode];
+
+    return help_print(topic) ? 0 : refuse("--help has no topic '%s'. See --help.", topic);
+}
+
 /* Returns the exit status, or -1 if the options were read. */
 static int read_arguments(struct options *o, int argc, char **argv)
 {
@@ -295,10 +315,8 @@ static int read_arguments(struct options *o, int argc, char **argv)
     optind = 0;
     for (int code; (code = getopt_long(argc, argv, "+:a:h", longs, NULL)) != -1;) {
         const struct row *row = row_of(code == ':' ? optopt : code);
-        if (code == 'h' || (row != NULL && row->kind == HELP)) {
-            help_print();
-            return 0;
-        }
+        if (code == 'h' || (row != NULL && row->kind == HELP))
+            return show_help(o, argv[optind]);
         if (row == NULL && optopt > 0 && optopt < ROW_FIRST)
             return refuse("unknown option '-%c'. See --help.", optopt);
         if (row == NULL) /* the value of --password=... must not be printed */
@@ -348,7 +366,8 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .seed = 1,
                           .command = "SLOTS",
                           .payload_len = 64,
-                          .rounds = 3,
+                          .rounds = UNSET,
+                          .budget_ms = 300000,
                           .mode = MODES,
                           .asks = UNSET,
                           .progress = isatty(2) != 0,
@@ -359,7 +378,9 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     if (o->password == NULL && password != NULL && password[0] != '\0')
         o->password = password;
     if (o->mode == MODES)
-        o->mode = o->asks != UNSET ? MODE_BROADCAST : MODE_STEADY;
+        o->mode = o->tune != NULL ? MODE_FLEET : o->asks != UNSET ? MODE_BROADCAST : MODE_STEADY;
+    if (o->watchers > 0 && !options_has(o, "host-services"))
+        o->host_services = 1;
     o->has_asks = o->asks != UNSET && o->mode == MODE_BROADCAST;
     if (mode_conflict(o) != NULL) {
         fprintf(stderr, "hearsay-bench: %s. See --help.\n", mode_conflict(o));

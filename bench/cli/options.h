@@ -80,7 +80,9 @@ struct options {
     uint32_t payload_len;
     const char *json, *plot;
     const char *compare[2]; /* if set, the tool starts and stops the targets itself */
-    uint32_t rounds;
+    const char *tune;       /* the configuration file; the mode is then MODE_FLEET */
+    uint32_t rounds, budget_ms;
+    char *const *words;             /* the command line without its secrets, up to a NULL */
     uint32_t echo_port;             /* if not 0, run as the echo server */
     uint32_t reply_len;             /* of the echo server's replies; 0: as long as the request */
     const char *given[OPTIONS_MAX]; /* the names of the options on the command line, and NULLs */
@@ -88,7 +90,8 @@ struct options {
 
 /* Parses argv. Returns false if there is nothing to run, with *status for exit(). */
 bool options_parse(struct options *o, int argc, char **argv, int *status);
-void help_print(void);
+/* The topic is a mode, "tune", "compare", "all", or NULL for the overview. False if unknown. */
+bool help_print(const char *topic);
 const char *mode_name(enum mode m);
 /* What is wrong with the combination of options, or NULL. */
 const char *mode_conflict(const struct options *o);
@@ -96,6 +99,15 @@ void mode_apply_defaults(struct options *o);
 uint32_t ramp_max(enum ramp ramp);
 /* Whether the queries are frequent enough to compare the delay of a change with --within. */
 bool mode_times_changes(const struct options *o);
+
+/* Whether the tool starts its own targets, and discards them. */
+static inline bool options_start_targets(const struct options *o)
+{
+    return o->compare[0] != NULL || o->tune != NULL;
+}
+
+/* Whether --compare names saved results in place of commands. */
+bool options_compare_files(const struct options *o);
 
 /* The names of options lack the dashes. */
 bool options_has(const struct options *o, const char *name);

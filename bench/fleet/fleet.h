@@ -17,6 +17,8 @@ enum {
     DNS_IDS = 1 << 16,
 };
 
+struct hearer;
+
 enum link_role {
     LINK_ACCEPTED, /* the target has dialled the member */
     LINK_RELAY,    /* a predecessor of the target on a ring */
@@ -68,6 +70,7 @@ struct period {
     int64_t began_ns;
     struct usage target;
     double own_s, busy_s, waited_s;
+    int64_t thread_ns; /* the CPU time of the main thread */
     uint64_t counts[COUNTS];
 };
 
@@ -90,6 +93,7 @@ struct fleet {
     struct histogram lag; /* of this thread, behind the planned times of all loads */
     int64_t unblocked_ns; /* when the last query on the client port returned */
     int64_t awake_ns;     /* of the last stalls_notice() */
+    int64_t progress_ns;  /* of the last line of progress in a pipe */
 
     LIST_HEAD(, link) links;
     struct link *relays[RELAYS];
@@ -103,6 +107,7 @@ struct fleet {
 
     struct tree *tree; /* NULL until members publish */
     struct histogram relay_times;
+    struct audience *audience; /* NULL without --subscribers */
 
     struct joiner *joiners; /* by place; NULL in fleet mode */
     uint32_t joiners_begun, joined_n;
@@ -241,6 +246,22 @@ void watchers_receive(struct fleet *f, struct watcher *w);
 /* Writes the first difference between a last reply and the roster, unless `why` has a text. */
 void watchers_compare(const struct fleet *f, char why[ERROR_TEXT_MAX]);
 
+/* ---- audience.c ---- */
+
+/* Call audience_close() in either case. */
+int audience_open(struct fleet *f);
+/* Connects one of the --subscribers, before the first message. */
+int audience_add(struct fleet *f);
+void audience_close(struct fleet *f);
+void audience_receive(struct fleet *f, struct hearer *h);
+/* Only the latencies of further deliveries count. */
+void audience_time(struct fleet *f);
+/* The deliveries that have arrived or were skipped, and those that are still awaited. */
+uint64_t audience_passed_n(const struct fleet *f);
+uint64_t audience_awaited_n(const struct fleet *f);
+/* Adds the faults and the latencies to the result. Awaited deliveries count as lost. */
+void audience_settle(const struct fleet *f, struct relay_result *r);
+
 /* ---- loop.c ---- */
 
 /* Runs the members until the time has come. False if the run must stop. */
@@ -253,7 +274,7 @@ void loop_once(struct fleet *f, int64_t until_ns);
 void period_start(struct fleet *f, struct period *m);
 /* Sets the counts and the CPU times of the period so far. */
 void period_read(struct fleet *f, const struct period *m, struct result *r);
-void period_progress(const struct fleet *f, const char *phase, uint64_t n, uint64_t of);
+void period_progress(struct fleet *f, const char *phase, uint64_t n, uint64_t of);
 /* False if the run must stop. */
 bool period_pass(struct fleet *f, const char *phase, uint32_t ms);
 /* Call at the start of a period, when the sampler's histogram is empty. */

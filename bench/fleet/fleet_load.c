@@ -112,7 +112,6 @@ void load_collect(struct fleet *f)
     r->relay.latency = histogram_read(&f->relay_times);
     r->relay.p50_us = quantile_us(&f->relay_times, 0.5);
     r->relay.p99_us = quantile_us(&f->relay_times, 0.99);
-    r->relay.p999_us = quantile_us(&f->relay_times, 0.999);
     r->relay.max_us = quantile_us(&f->relay_times, 1);
     r->fleet.dropped_n = queries_dropped(f) - f->dropped_before_n;
     if (f->joiners == NULL)

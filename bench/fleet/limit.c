@@ -3,6 +3,11 @@
 
 #include <math.h>
 
+static double message_p99_us(const struct result *r)
+{
+    return fmax(r->relay.p99_us, histogram_quantile(&r->relay.subscribed, 0.99) / 1000);
+}
+
 /* A ramp is judged by the load that it raises, and any other run by all its loads. */
 static double load_p99_us(const struct options *o, const struct result *r)
 {
@@ -12,10 +17,10 @@ static double load_p99_us(const struct options *o, const struct result *r)
     case RAMP_QUERIES:
         return r->fleet.reply_p99_us;
     case RAMP_RATE:
-        return r->relay.p99_us;
+        return message_p99_us(r);
     default:
-        return fmax(mode_times_changes(o) ? r->p99_us : 0,
-                    fmax(r->fleet.reply_p99_us, r->relay.p99_us));
+        return fmax(fmax(mode_times_changes(o) ? r->p99_us : 0, r->fleet.watcher_p99_us),
+                    fmax(r->fleet.reply_p99_us, message_p99_us(r)));
     }
 }
 
@@ -34,7 +39,7 @@ void limit_judge(const struct options *o, struct result *r)
     f->worst_p99_us = fmax(load_p99_us(o, r), fmax(f->heartbeat_p99_us, f->lag_p99_us));
     if (f->worst_p99_us <= within_us && has_served_all)
         f->limit = LIMIT_NONE;
-    else if (result_is_starved(r))
+    else if (cores_are_starved(r->others, r->waiting))
         f->limit = LIMIT_MACHINE;
     else if (is_saturated || has_dropped_replies || may_await_queries ||
              f->lag_p99_us > within_us / 2)

@@ -59,6 +59,8 @@ void loop_once(struct fleet *f, int64_t until_ns)
             queries_receive(f);
         } else if (h->kind == HANDLE_WATCHER) {
             watchers_receive(f, events[i].data.ptr);
+        } else if (h->kind == HANDLE_HEARER) {
+            audience_receive(f, events[i].data.ptr);
         } else {
             link_ready(f, events[i].data.ptr, events[i].events);
             neighbours_receive(f, events[i].data.ptr);

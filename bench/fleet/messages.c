@@ -20,7 +20,12 @@ static bool is_delivered(const struct fleet *f)
         for (uint32_t ix = t->busy_from; ix < t->busy_end; ix++)
             if (awaits(f, p, ix))
                 return false;
-    return true;
+    return audience_awaited_n(f) == 0;
+}
+
+static uint64_t count_delivered(const struct fleet *f)
+{
+    return f->counts[N_PUBLISHED] + audience_passed_n(f);
 }
 
 /* A backlog is no loss, so the wait lasts while messages arrive or the target stalls. Returns false
@@ -31,13 +36,13 @@ static bool await_delivery(struct fleet *f)
     int64_t limit_ns = 0;
 
     do {
-        if (f->counts[N_PUBLISHED] != delivered_n)
+        if (count_delivered(f) != delivered_n)
             limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
-        delivered_n = f->counts[N_PUBLISHED];
+        delivered_n = count_delivered(f);
         if (f->now_ns >= limit_ns) {
             fleet_check_target(f);
             loop_until(f, mono_ns() + SAMPLE_MS * NS_PER_MS);
-            if (f->counts[N_PUBLISHED] == delivered_n)
+            if (count_delivered(f) == delivered_n)
                 return false;
         }
         loop_once(f, limit_ns);
@@ -49,6 +54,13 @@ int messages_open(struct fleet *f)
 {
     if (!tree_open(f))
         return refuse("not enough memory for the streams");
+    if (audience_open(f) != 0)
+        return 2;
+    for (uint32_t n = 0; n < f->o->subscribers; n++) { /* the members must not fall silent */
+        period_progress(f, "subscribing", n, f->o->subscribers);
+        if (audience_add(f) != 0 || !loop_until(f, 0))
+            return 2;
+    }
     struct tree *t = f->tree;
 
     for (; t->busy_from < t->streams.n; t->busy_from = t->busy_end) {
@@ -87,6 +99,7 @@ void messages_time(struct fleet *f)
 
     for (uint32_t ix = 0; ix < streams->publishers_n; ix++)
         streams->all[ix].timed_from = streams->all[ix].next;
+    audience_time(f);
 }
 
 void messages_stop(struct fleet *f)
@@ -118,6 +131,7 @@ void messages_settle(struct fleet *f, struct relay_result *r)
         incomplete_n += most_n;
     }
     r->relayed_n = published_n > incomplete_n ? published_n - incomplete_n : 0;
+    audience_settle(f, r);
     r->children_n = 0;
     for (const struct tree_peer *p = t->peers; p < t->peers + TREE_PEERS; p++)
         r->children_n += p->edges != NULL && p->edges[0].state == CHILD_ATTACHED;

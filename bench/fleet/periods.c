@@ -3,11 +3,15 @@
 
 #include <string.h>
 
+/* Between two lines of progress in a pipe. --tune also prints a line for each run. */
+enum { PROGRESS_MS = 5000, TUNE_PROGRESS_MS = 15000 };
+
 void period_start(struct fleet *f, struct period *m)
 {
     (void)target_usage(&f->target, &m->target);
     m->began_ns = mono_ns();
     m->own_s = proc_own_cpu_s();
+    m->thread_ns = hs_clock_cpu_ns();
     m->busy_s = proc_busy_s();
     m->waited_s = proc_waited_s(f->target.pid);
     memcpy(m->counts, f->counts, sizeof(m->counts));
@@ -22,17 +26,24 @@ void period_read(struct fleet *f, const struct period *m, struct result *r)
     for (uint32_t c = 0; c < COUNTS; c++)
         r->counts[c] = f->counts[c] - m->counts[c];
     result_set_usage(r, &m->target, &u, proc_own_cpu_s() - m->own_s, proc_busy_s() - m->busy_s);
-    r->busiest = r->own_cpu_s / r->measured_s;
+    r->busiest = (double)(hs_clock_cpu_ns() - m->thread_ns) / 1e9 / r->measured_s;
     r->waiting = (proc_waited_s(f->target.pid) - m->waited_s) / r->measured_s;
     r->rss_kb = u.rss_kb;
     r->peak_kb = u.peak_kb;
 }
 
-void period_progress(const struct fleet *f, const char *phase, uint64_t n, uint64_t of)
+void period_progress(struct fleet *f, const char *phase, uint64_t n, uint64_t of)
 {
-    if (f->o->progress)
+    int64_t gap_ns = (f->o->tune != NULL ? TUNE_PROGRESS_MS : PROGRESS_MS) * NS_PER_MS;
+
+    if (f->o->progress) {
         fprintf(stderr, "\r%-16s %8llu of %-8llu", phase, (unsigned long long)n,
                 (unsigned long long)of);
+    } else if (f->now_ns - f->progress_ns >= gap_ns) {
+        fprintf(stderr, "  %s: %llu of %llu\n", phase, (unsigned long long)n,
+                (unsigned long long)of);
+        f->progress_ns = f->now_ns;
+    }
 }
 
 bool period_pass(struct fleet *f, const char *phase, uint32_t ms)

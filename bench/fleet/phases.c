@@ -143,6 +143,8 @@ static int measure_rest(struct fleet *f)
 
     if (f->o->queries > 0 && f->o->services > 0 && start_queries(f) != 0)
         return 2;
+    if (f->o->tune != NULL) /* it reports only the whole CPU time */
+        return 0;
     period_start(f, &m);
     if (!period_pass(f, "no changes, s", (uint32_t)hs_min(f->o->duration_ms / 2, CALM_MS_MAX)))
         return 2;

@@ -131,6 +131,9 @@ static bool turn_over(struct schedule *s, struct change *c)
     static const enum change_kind kinds[] = {CHANGE_LEAVE, CHANGE_LEAVE, CHANGE_CRASH, CHANGE_LOSS};
     struct roster *r = s->roster;
 
+    if (c->planned_ns < s->turnover_ns)
+        return false;
+    s->turnover_ns = c->planned_ns + s->turnover_gap_ns;
     if (r->alive_n < s->peers_n && s->free_at < s->reap_at) {
         c->kind = CHANGE_JOIN;
         c->place = place_at(s, s->free_at++);

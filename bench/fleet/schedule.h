@@ -33,8 +33,10 @@ struct schedule {
     uint32_t flaky_n; /* only the places below this number change their check results */
     double rate;
     bool loses_no_hosts;
+    int64_t turnover_gap_ns;                   /* at least, between two joins or departures */
     int64_t crash_verdict_ns, loss_verdict_ns; /* delays after the departure */
     bool has_turnover;                         /* false: no member joins or departs */
+    int64_t turnover_ns;                       /* no member joins or departs before this time */
     int64_t began_ns;                          /* 0: stopped */
     uint64_t planned_n;                        /* since began_ns */
     /* A ring of places. It holds the free places, and behind them the members that are down in the

@@ -17,6 +17,9 @@ enum {
     BEAT_PART = 3,
     BEAT_MS_MAX = 1500,
     STREAMS_PER_NODE = 3, /* the size of the target's table of streams */
+    /* With --tune, each member departs and joins at most once in this time. A small fleet would
+     * otherwise replace the target's neighbours every few seconds, as no real fleet does. */
+    ROLLOUT_MS = 600000,
     OTHER_FILES = 64,
     FILES_PER_JOINER = 3,
 };
@@ -68,6 +71,7 @@ static bool create_members(struct fleet *f)
         .peers_n = f->o->peers,
         .rate = f->o->mode == MODE_FLEET ? f->o->churn : 0,
         .loses_no_hosts = f->o->loses_no_hosts,
+        .turnover_gap_ns = f->o->tune != NULL ? ROLLOUT_MS * NS_PER_MS / 2 / f->o->peers : 0,
         .crash_verdict_ns =
             (restart_ms > 0 && restart_ms < timeout_ms ? restart_ms : timeout_ms) * NS_PER_MS,
         .loss_verdict_ns = timeout_ms * NS_PER_MS};
@@ -97,8 +101,10 @@ static int prepare(struct fleet *f)
         return refuse("--ramp queries needs a target that was started with --dns-port PORT");
     if (target_admit(t) != 0 || count_places(f) != 0)
         return 2;
-    uint64_t files = OTHER_FILES + (o->mode == MODE_JOIN ? FILES_PER_JOINER * o->links : 0) +
-                     (address_is_ipv4_loopback(&t->address) ? 0 : f->roster.places_n);
+    uint32_t clients_n =
+        o->mode == MODE_JOIN ? FILES_PER_JOINER * o->links : o->watchers + o->subscribers;
+    uint64_t files =
+        OTHER_FILES + clients_n + (address_is_ipv4_loopback(&t->address) ? 0 : f->roster.places_n);
     if (proc_raise_files(files) < files)
         return refuse("this tool needs %llu file descriptors. Raise the limit (ulimit -n), or use "
                       "fewer --peers or --links.",
@@ -123,6 +129,7 @@ static void stop_members(struct fleet *f)
     for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
         link_close(f, l);
     links_flush(f);
+    audience_close(f);
     tree_close(f);
     endpoints_close(&f->endpoints);
     queries_close(f);
@@ -138,9 +145,9 @@ static int benchmark(struct fleet *f, struct joiner *joiners, struct sample *sam
 {
     struct result *r = f->result;
 
+    target_describe(&f->target, r);
     f->roster.target_id = f->target.self.id;
-    f->now_ns = f->awake_ns = mono_ns();
-    memcpy(r->target_version, f->target.version, VERSION_TEXT_SIZE);
+    f->now_ns = f->awake_ns = f->progress_ns = mono_ns();
     r->is_from_info = f->target.pid == 0;
     r->is_bus_tls = f->target.is_bus_tls || f->target.keyring != NULL;
     if (phases_run(f, joiners, samples) != 0)
@@ -173,8 +180,7 @@ int fleet_run(const struct options *o, struct result *r, struct sample *samples)
     if (is_claimed)
         status = benchmark(f, o->mode == MODE_JOIN ? joiners : NULL, samples);
     stop_members(f);
-    /* --compare discards its targets. */
-    if (is_claimed && o->compare[0] == NULL && target_clean(&f->target) != 0 && status == 0)
+    if (is_claimed && !options_start_targets(o) && target_clean(&f->target) != 0 && status == 0)
         status = 2;
     target_close(&f->target);
 out:

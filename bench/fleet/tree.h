@@ -8,6 +8,7 @@
 #define HEARSAY_BENCH_TREE_H
 
 #include "fleet.h"
+#include "subscribers/inbox.h"
 
 enum { /* the limits of a real member */
        TREE_PEERS = 16,
@@ -73,10 +74,11 @@ static inline bool peer_is_down(const struct fleet *f, const struct tree_peer *p
     return m->fate != FATE_ALIVE || m->process != p->process;
 }
 
-/* A message starts with this many bytes of its number. */
+/* A message starts with its number, or with an inbox_stamp if the target has subscribers. */
 static inline size_t stamp_len(const struct fleet *f)
 {
-    return (size_t)hs_min(f->o->payload_len, sizeof(uint64_t));
+    return f->audience != NULL ? sizeof(struct inbox_stamp)
+                               : (size_t)hs_min(f->o->payload_len, sizeof(uint64_t));
 }
 
 /* ---- tree_frames.c ---- */

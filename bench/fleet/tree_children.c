@@ -46,14 +46,25 @@ void child_read(struct fleet *f, struct tree_peer *p, uint32_t ix, const struct 
     report(f, p, ix, HS_TREE_RESEND);
 }
 
-static bool is_intact(const struct fleet *f, const struct hs_publish *m, uint64_t number)
+static bool has_stamp(const struct fleet *f, const uint8_t *message, uint32_t ix, uint64_t number)
+{
+    struct inbox_stamp stamp;
+
+    if (f->audience == NULL)
+        return memcmp(message, &number, stamp_len(f)) == 0;
+    memcpy(&stamp, message, sizeof(stamp));
+    return stamp.publisher == ix && stamp.number == (uint32_t)number;
+}
+
+static bool is_intact(const struct fleet *f, const struct hs_publish *m, uint32_t ix,
+                      uint64_t number)
 {
     const struct hs_publish *sent = f->tree->batch;
     size_t n = stamp_len(f);
 
     return m->channel_len == sent->channel_len && m->message_len == sent->message_len &&
            memcmp(m->channel, sent->channel, m->channel_len) == 0 &&
-           memcmp(m->message, &number, n) == 0 &&
+           has_stamp(f, m->message, ix, number) &&
            memcmp(m->message + n, sent->message + n, m->message_len - n) == 0;
 }
 
@@ -89,7 +100,7 @@ void child_read_run(struct fleet *f, struct tree_peer *p, const struct hs_view *
     for (uint64_t number = run.first; number < end; number++) {
         struct hs_publish message;
         off += hs_wire_read_body(v->frame + off, &message);
-        if (!is_intact(f, &message, number))
+        if (!is_intact(f, &message, ix, number))
             fleet_fault(f, "the target relayed message %llu with another content",
                         (unsigned long long)number);
         take_message(f, &p->edges[ix].receipt, ix, number);

@@ -86,6 +86,20 @@ static bool mark(const struct fleet *f, struct message_stream *s, uint32_t len)
     return true;
 }
 
+static void put_stamp(const struct fleet *f, uint8_t *message, uint32_t ix, uint64_t number)
+{
+    const struct streams *streams = &f->tree->streams;
+    struct inbox_stamp stamp = {ix, (uint32_t)number, f->now_ns};
+
+    if (f->audience == NULL) {
+        memcpy(message, &number, stamp_len(f));
+        return;
+    }
+    if (number > 0 && number >= streams->all[ix].planned_from) /* a first message has no plan */
+        stamp.planned_ns = streams_message_ns(streams, ix, number);
+    memcpy(message, &stamp, sizeof(stamp));
+}
+
 static bool send_run(struct fleet *f, uint32_t ix)
 {
     struct message_stream *s = &f->tree->streams.all[ix];
@@ -108,7 +122,7 @@ static bool send_run(struct fleet *f, uint32_t ix)
     uint8_t *message = frame + HS_RUN_HDR_LEN + body_len - f->o->payload_len;
 
     for (uint64_t number = run.first; number < s->sent; number++, message += body_len)
-        memcpy(message, &number, stamp_len(f));
+        put_stamp(f, message, ix, number);
     link_send(f, p->link, len);
     p->in_flight += len + HS_RUN_COST;
     p->edges[ix].unannounced_bytes += len;

@@ -134,6 +134,8 @@ static void read_announcement(struct fleet *f, struct tree_peer *p, const struct
         asks_read_announcement(f, p, a);
     if (ix == HS_NIL)
         return; /* a digest, or the target's own stream */
+    if (hs_announcement_is_short(a) && a->flags == HS_TREE_NOTICE)
+        return; /* its number is no position, and no peer waits for another zone */
     if (a->next > streams->all[ix].next)
         fleet_fault(f, "the target announced a message that was not published");
     else if (hs_announcement_is_short(a) && a->next == 0)

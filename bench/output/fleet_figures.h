@@ -31,8 +31,9 @@ struct relay_result {
     uint64_t relayed_n;              /* measured messages that have reached every child */
     uint64_t lost_n, out_of_order_n; /* deliveries, in the whole run */
     uint32_t children_n;
-    double p50_us, p99_us, p999_us, max_us;
+    double p50_us, p99_us, max_us;
     struct histogram_copy latency;
+    struct histogram_copy subscribed; /* the latency to the subscribers on the target */
 };
 
 struct ramp_step {

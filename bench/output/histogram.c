@@ -3,6 +3,8 @@
  */
 #include "histogram.h"
 
+#include <math.h>
+
 static uint32_t bucket_of(uint64_t ns)
 {
     uint32_t shift;
@@ -66,15 +68,12 @@ void histogram_subtract(struct histogram_copy *to, const struct histogram_copy *
 double histogram_quantile(const struct histogram_copy *h, double q)
 {
     uint64_t seen = 0;
-    uint64_t wanted = (uint64_t)(q * (double)h->total);
+    /* A product that should be a whole number can be slightly above it. */
+    uint64_t rank = (uint64_t)fmax(ceil(q * (double)h->total * (1 - 1e-12)), 1);
 
-    if (h->total == 0)
-        return 0;
-    if (wanted >= h->total)
-        wanted = h->total - 1;
     for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++) {
         seen += h->bucket[i];
-        if (seen > wanted)
+        if (seen >= rank)
             return histogram_middle(i);
     }
     return 0;

@@ -32,7 +32,7 @@ struct histogram_copy histogram_read(const struct histogram *h);
 void histogram_subtract(struct histogram_copy *to, const struct histogram_copy *what);
 /* The value that stands for all values of a bucket. */
 double histogram_middle(uint32_t bucket);
-/* The quantile q (0..1), or 0 for an empty histogram. */
+/* The lowest value that the share q (0..1) of all values does not exceed, or 0 without values. */
 double histogram_quantile(const struct histogram_copy *h, double q);
 
 #endif

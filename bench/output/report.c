@@ -1,6 +1,4 @@
 /* report.c - the results of a run as text and as JSON. */
-#include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "bench.h"
@@ -83,7 +81,7 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
             (result_per_s(r, N_RX_BYTES) + result_per_s(r, N_REPLY_BYTES)) / 1e6);
     if (o->answer)
         fprintf(f, "peer commands  %.0f commands/s\n", result_per_s(r, N_ASKED));
-    report_latency(f, o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r);
+    report_latency(f, result_latency_name(o, r), r);
     if (o->mode == MODE_STEADY && o->full_rate &&
         r->counts[N_PINGED] < r->counts[N_ANSWERED] / 4 * 3) {
         fputs("               The target sent fewer PINGs than it received, so its CPU use "
@@ -198,122 +196,97 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     text_ending(f, r);
 }
 
-static void json_usage(FILE *f, const struct result *r)
+static void json_usage(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    report_json_latency(f, "latency", r);
-    report_json_number(f, "target_cpu_s", r->target_cpu_s);
-    report_json_number(f, "target_user_s", r->target_user_s);
-    report_json_number(f, "target_system_s", r->target_system_s);
-    report_json_number(f, "owner_cpu_s", r->owner_cpu_s);
-    report_json_number(f, "owner_share", owner_share(r));
-    report_json_number(f, "target_rss_kb", (double)r->rss_kb);
-    report_json_number(f, "target_peak_kb", (double)r->peak_kb);
-    report_json_number(f, "unsent", (double)r->counts[N_UNSENT]);
+    report_json_latency(out, "latency", result_latency(o, r));
+    report_json_number(out, "target_cpu_s", r->target_cpu_s);
+    report_json_number(out, "target_user_s", r->target_user_s);
+    report_json_number(out, "target_system_s", r->target_system_s);
+    report_json_number(out, "owner_cpu_s", r->owner_cpu_s);
+    report_json_number(out, "owner_share", owner_share(r));
+    report_json_number(out, "target_rss_kb", (double)r->rss_kb);
+    report_json_number(out, "target_peak_kb", (double)r->peak_kb);
+    report_json_number(out, "unsent", (double)r->counts[N_UNSENT]);
 }
 
-static void json_subscribers(FILE *f, const struct options *o, const struct result *r)
+static void json_subscribers(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    report_json_number(f, "subscribers", o->subscribers);
-    report_json_number(f, "channels", o->channels);
-    report_json_number(f, "publishers", o->publishers);
-    report_json_number(f, "payload_bytes", o->payload_len);
-    report_json_number(f, "window", o->window);
-    report_json_number(f, "threads", o->threads);
-    report_json_number(f, "joined_s", r->form_s);
-    report_json_number(f, "measured_s", r->measured_s);
-    report_json_number(f, "published", (double)r->counts[N_MESSAGES]);
-    report_json_number(f, "delivered", (double)r->counts[N_PUBLISHED]);
-    report_json_number(f, "rate_per_s", result_rate(o, r));
-    report_json_number(f, "cpu_us_each", result_cost_us(o, r));
-    report_json_number(f, "lost", (double)r->clients.lost_n);
-    report_json_number(f, "out_of_order", (double)r->clients.out_of_order_n);
-    report_json_number(f, "clients_failed", (double)r->clients.failed_n);
-    report_json_number(f, "wrong_answers", (double)r->faults);
-    report_json_number(f, "own_cpu_s", r->own_cpu_s);
-    report_json_number(f, "own_busiest_thread", r->busiest);
-    report_json_number(f, "others_cpu_cores", r->others);
-    json_usage(f, r);
+    report_json_number(out, "subscribers", o->subscribers);
+    report_json_number(out, "channels", o->channels);
+    report_json_number(out, "publishers", o->publishers);
+    report_json_number(out, "payload_bytes", o->payload_len);
+    report_json_number(out, "window", o->window);
+    report_json_number(out, "threads", o->threads);
+    report_json_number(out, "joined_s", r->form_s);
+    report_json_number(out, "measured_s", r->measured_s);
+    report_json_number(out, "published", (double)r->counts[N_MESSAGES]);
+    report_json_number(out, "delivered", (double)r->counts[N_PUBLISHED]);
+    report_json_number(out, "rate_per_s", result_rate(o, r));
+    report_json_number(out, "cpu_us_each", result_cost_us(o, r));
+    report_json_number(out, "lost", (double)r->clients.lost_n);
+    report_json_number(out, "out_of_order", (double)r->clients.out_of_order_n);
+    report_json_number(out, "clients_failed", (double)r->clients.failed_n);
+    report_json_number(out, "wrong_answers", (double)r->faults);
+    report_json_number(out, "own_cpu_s", r->own_cpu_s);
+    report_json_number(out, "own_busiest_thread", r->busiest);
+    report_json_number(out, "others_cpu_cores", r->others);
+    json_usage(out, o, r);
 }
 
-static void json_numbers(FILE *f, const struct options *o, const struct result *r)
+static void json_numbers(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    report_json_number(f, "joined_s", r->form_s);
-    report_json_number(f, "joined_cpu_s", r->form_cpu_s);
-    report_json_number(f, "connections_per_100ms_max", (double)r->accept_max);
-    report_json_number(f, "measured_s", r->measured_s);
-    report_json_number(f, "rate_per_s", result_rate(o, r));
-    report_json_number(f, "cpu_us_each", result_cost_us(o, r));
-    report_json_number(f, "messages_to_target_per_s", result_per_s(r, N_TX));
-    report_json_number(f, "messages_from_target_per_s", result_per_s(r, N_RX));
-    report_json_number(f, "pings_from_target_per_s", result_per_s(r, N_PINGED));
-    report_json_number(f, "entries_to_target_per_s", result_per_s(r, N_TX_ENTRIES));
-    report_json_number(f, "entries_from_target_per_s", result_per_s(r, N_RX_ENTRIES));
-    report_json_number(f, "bytes_to_target_per_s", result_per_s(r, N_TX_BYTES));
-    report_json_number(f, "bytes_from_target_per_s",
+    report_json_number(out, "joined_s", r->form_s);
+    report_json_number(out, "joined_cpu_s", r->form_cpu_s);
+    report_json_number(out, "connections_per_100ms_max", (double)r->accept_max);
+    report_json_number(out, "measured_s", r->measured_s);
+    report_json_number(out, "rate_per_s", result_rate(o, r));
+    report_json_number(out, "cpu_us_each", result_cost_us(o, r));
+    report_json_number(out, "messages_to_target_per_s", result_per_s(r, N_TX));
+    report_json_number(out, "messages_from_target_per_s", result_per_s(r, N_RX));
+    report_json_number(out, "pings_from_target_per_s", result_per_s(r, N_PINGED));
+    report_json_number(out, "entries_to_target_per_s", result_per_s(r, N_TX_ENTRIES));
+    report_json_number(out, "entries_from_target_per_s", result_per_s(r, N_RX_ENTRIES));
+    report_json_number(out, "bytes_to_target_per_s", result_per_s(r, N_TX_BYTES));
+    report_json_number(out, "bytes_from_target_per_s",
                        result_per_s(r, N_RX_BYTES) + result_per_s(r, N_REPLY_BYTES));
-    report_json_number(f, "asked_of_peers_per_s", result_per_s(r, N_ASKED));
-    json_usage(f, r);
-    report_json_number(f, "links_closed", (double)r->counts[N_CLOSED]);
-    report_json_number(f, "updates", (double)r->counts[N_UPDATES]);
-    report_json_number(f, "killed", (double)r->killed_n);
-    report_json_number(f, "told", (double)r->told_n);
-    report_json_number(f, "failed", (double)r->failed_n);
-    report_json_number(f, "suspected", (double)r->suspected_n);
-    report_json_number(f, "last_fail_s", r->last_fail_s);
-    report_json_number(f, "own_cpu_s", r->own_cpu_s);
-    report_json_number(f, "own_busiest_thread", r->busiest);
-    report_json_number(f, "own_lateness_p999_us", r->late_p999_us);
-    report_json_number(f, "own_lateness_max_us", r->late_max_us);
-    report_json_number(f, "others_cpu_cores", r->others);
-    report_json_number(f, "wrong_answers", (double)r->faults);
-    report_json_number(f, "replies_per_s", result_per_s(r, N_REPLIES));
+    report_json_number(out, "asked_of_peers_per_s", result_per_s(r, N_ASKED));
+    json_usage(out, o, r);
+    report_json_number(out, "links_closed", (double)r->counts[N_CLOSED]);
+    report_json_number(out, "updates", (double)r->counts[N_UPDATES]);
+    report_json_number(out, "killed", (double)r->killed_n);
+    report_json_number(out, "told", (double)r->told_n);
+    report_json_number(out, "failed", (double)r->failed_n);
+    report_json_number(out, "suspected", (double)r->suspected_n);
+    report_json_number(out, "last_fail_s", r->last_fail_s);
+    report_json_number(out, "own_cpu_s", r->own_cpu_s);
+    report_json_number(out, "own_busiest_thread", r->busiest);
+    report_json_number(out, "own_lateness_p999_us", r->late_p999_us);
+    report_json_number(out, "own_lateness_max_us", r->late_max_us);
+    report_json_number(out, "others_cpu_cores", r->others);
+    report_json_number(out, "wrong_answers", (double)r->faults);
+    report_json_number(out, "replies_per_s", result_per_s(r, N_REPLIES));
 }
 
-FILE *report_json_begin(const struct options *o, const struct result *r)
+static void json_peers(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    FILE *f = strcmp(o->json, "-") == 0 ? stdout : fopen(o->json, "w");
-    char machine[256];
-
-    if (f == NULL) {
-        fprintf(stderr, "hearsay-bench: cannot write %s: %s\n", o->json, strerror(errno));
-        return NULL;
-    }
-    proc_machine(machine, sizeof(machine));
-    fprintf(f, "{\n  \"mode\": \"%s\"", mode_name(o->mode));
-    report_json_text(f, "machine", machine);
-    report_json_text(f, "unit", result_unit(o, r));
-    proc_cpu_model(machine, sizeof(machine));
-    report_json_text(f, "cpu_model", machine);
-    report_json_text(f, "tool_version", hs_build_version);
-    report_json_text(f, "target_version", r->target_version);
-    return f;
+    hs_json_string(out, "peer_type", o->is_overlay || r->is_fleet ? "hearsayd" : "redis");
+    hs_json_uint(out, "peers", o->peers);
+    hs_json_uint(out, "links", o->mode == MODE_FLEET ? r->fleet.links_n : o->links);
+    hs_json_uint(out, "window", o->window);
+    hs_json_uint(out, "threads", o->threads);
+    hs_json_uint(out, "node_timeout_ms",
+                 r->is_fleet ? r->fleet.node_timeout_ms : o->node_timeout_ms);
+    json_numbers(out, o, r);
 }
 
-bool report_json_end(FILE *f)
+void report_json(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    fputs("\n}\n", f);
-    return f == stdout ? fflush(f) == 0 : fclose(f) == 0;
-}
-
-bool report_json(const struct options *o, const struct result *r)
-{
-    FILE *f = report_json_begin(o, r);
-
-    if (f == NULL)
-        return false;
-    if (o->mode == MODE_SUBSCRIBERS) {
-        json_subscribers(f, o, r);
-        return report_json_end(f);
-    }
-    fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay || r->is_fleet ? "hearsayd" : "redis");
-    report_json_number(f, "peers", o->peers);
-    report_json_number(f, "links", o->mode == MODE_FLEET ? r->fleet.links_n : o->links);
-    report_json_number(f, "window", o->window);
-    report_json_number(f, "threads", o->threads);
-    report_json_number(f, "node_timeout_ms",
-                       r->is_fleet ? r->fleet.node_timeout_ms : o->node_timeout_ms);
-    json_numbers(f, o, r);
+    report_json_begin(out, o, r);
+    if (o->mode == MODE_SUBSCRIBERS)
+        json_subscribers(out, o, r);
+    else
+        json_peers(out, o, r);
     if (r->is_fleet)
-        report_fleet_json(f, o, r);
-    return report_json_end(f);
+        report_fleet_json(out, o, r);
+    hs_json_close(out, '}');
 }

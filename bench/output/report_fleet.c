@@ -1,6 +1,8 @@
 /* report_fleet.c - the lines and fields that only the report of a fleet has. */
 #include "bench.h"
 
+#include <math.h>
+
 enum { QUEUEING_US = 50000 }; /* a median heartbeat this slow has waited behind other work */
 
 static const double COST_FACTOR_MIN = 1.25; /* of the CPU use at rest; anything less is noise */
@@ -18,7 +20,7 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
     fprintf(f, "changes        %llu in %.1f s, %.*f/s\n", (unsigned long long)r->counts[N_CHANGES],
             r->measured_s, rate_decimals(r, N_CHANGES), result_per_s(r, N_CHANGES));
     if (r->fleet.timed_n > 0)
-        report_latency(f, r->fleet.has_dns ? "change to DNS" : "change to list", r);
+        report_latency(f, result_change_name(r), r);
     if (r->counts[N_OVERDUE] > 0) {
         fprintf(f, "overdue        %llu changes that no answer showed within --loss-timeout\n",
                 (unsigned long long)r->counts[N_OVERDUE]);
@@ -78,7 +80,8 @@ static void text_cpu(FILE *f, const struct options *o, const struct result *r)
     fprintf(f, ", %.2f %% in %.1f s without changes%s", r->fleet.rest_cores * 100, r->fleet.rest_s,
             o->rate > 0 ? " and messages" : "");
     if (cost_us > 0 && cores >= COST_FACTOR_MIN * r->fleet.rest_cores)
-        fprintf(f, ", %.*f us per %s", units_decimals(cost_us), cost_us, event);
+        fprintf(f, ", %.*f us per %s%s", units_decimals(cost_us), cost_us, event,
+                o->rate > 0 && r->counts[N_CHANGES] > 0 ? ", which includes the changes" : "");
     else if (r->counts[result_counts(o, r)] > 0)
         fprintf(f, "; too few %ss to measure their cost", event);
     fputs("\n", f);
@@ -114,6 +117,12 @@ static void text_relay(FILE *f, const struct options *o, const struct result *r)
     fprintf(f, "relayed        %llu messages to %u children, p50 %s  p99 %s  max %s\n",
             (unsigned long long)r->relay.relayed_n, r->relay.children_n, TIME_TEXT(r->relay.p50_us),
             TIME_TEXT(r->relay.p99_us), TIME_TEXT(r->relay.max_us));
+    if (r->relay.subscribed.total > 0) {
+        fprintf(f, "subscribers    %u got %llu deliveries, p50 %s  p99 %s\n", o->subscribers,
+                (unsigned long long)r->relay.subscribed.total,
+                TIME_TEXT(histogram_quantile(&r->relay.subscribed, 0.5) / 1000),
+                TIME_TEXT(histogram_quantile(&r->relay.subscribed, 0.99) / 1000));
+    }
     fprintf(f, "lost           %llu\n", (unsigned long long)r->relay.lost_n);
     fprintf(f, "out of order   %llu\n", (unsigned long long)r->relay.out_of_order_n);
 }
@@ -182,68 +191,81 @@ void report_fleet_text(FILE *f, const struct options *o, const struct result *r)
         text_cpu(f, o, r);
 }
 
-static void json_relay(FILE *f, const struct options *o, const struct result *r)
+static void json_relay(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    report_json_number(f, "publishers", o->publishers);
-    report_json_number(f, "idle_streams", o->idle_streams);
-    report_json_number(f, "payload", o->payload_len);
-    report_json_number(f, "children", r->relay.children_n);
-    report_json_number(f, "published", (double)r->counts[N_MESSAGES]);
-    report_json_number(f, "relayed", (double)r->relay.relayed_n);
-    report_json_number(f, "relay_p50_us", r->relay.p50_us);
-    report_json_number(f, "relay_p99_us", r->relay.p99_us);
-    report_json_histogram(f, "relay", &r->relay.latency);
-    report_json_number(f, "cpu_per_message_us", result_cost_each_us(r, N_MESSAGES));
-    report_json_number(f, "lost", (double)r->relay.lost_n);
-    report_json_number(f, "out_of_order", (double)r->relay.out_of_order_n);
+    report_json_number(out, "publishers", o->publishers);
+    report_json_number(out, "idle_streams", o->idle_streams);
+    report_json_number(out, "payload", o->payload_len);
+    report_json_number(out, "children", r->relay.children_n);
+    report_json_number(out, "published", (double)r->counts[N_MESSAGES]);
+    report_json_number(out, "relayed", (double)r->relay.relayed_n);
+    report_json_number(out, "relay_p50_us", r->relay.p50_us);
+    report_json_number(out, "relay_p99_us", r->relay.p99_us);
+    report_json_histogram(out, "relay", &r->relay.latency);
+    report_json_number(out, "subscribers", o->subscribers);
+    report_json_latency(out, "subscriber", &r->relay.subscribed);
+    report_json_number(out, "cpu_per_message_us", result_cost_each_us(r, N_MESSAGES));
+    report_json_number(out, "lost", (double)r->relay.lost_n);
+    report_json_number(out, "out_of_order", (double)r->relay.out_of_order_n);
 }
 
-static void json_limit(FILE *f, const struct options *o, const struct result *r)
+static void json_limit(struct hs_buffer *out, const struct options *o, const struct result *r)
 {
-    report_json_number(f, "within_ms", o->within_ms);
+    report_json_number(out, "within_ms", o->within_ms);
     if (o->ramp != RAMP_NONE)
-        report_json_ramp(f, &r->ramp);
+        report_json_ramp(out, &r->ramp);
     else
-        report_json_limit(f, r->fleet.limit);
+        report_json_limit(out, r->fleet.limit);
 }
 
-void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
+/* The CPU time of messages cannot be told from that of changes. */
+static double cost_of_change_us(const struct result *r)
 {
-    report_json_number(f, "members", (double)r->formed);
-    report_json_number(f, "services", o->services);
-    report_json_number(f, "service_size", o->service_size);
-    report_json_number(f, "zones", o->zones);
-    report_json_number(f, "host_services", o->host_services);
-    report_json_number(f, "instance_tags", o->instance_tags);
-    report_json_number(f, "definitions_sent", (double)r->counts[N_DEFINITIONS]);
-    report_json_number(f, "changes", (double)r->counts[N_CHANGES]);
-    report_json_number(f, "cpu_per_change_us", result_cost_each_us(r, N_CHANGES));
-    report_json_number(f, "cpu_cores", r->target_cpu_s / r->measured_s);
-    report_json_number(f, "cpu_cores_without_changes", r->fleet.rest_cores);
-    report_json_number(f, "visible_changes", (double)r->fleet.timed_n);
-    report_json_number(f, "visible_p50_ms", r->p50_us / 1000);
-    report_json_number(f, "visible_p99_ms", r->p99_us / 1000);
-    report_json_number(f, "watchers", o->watchers);
-    report_json_number(f, "watcher_replies", (double)r->fleet.watcher_replies_n);
-    report_json_number(f, "watcher_lag_p50_ms", r->fleet.watcher_p50_us / 1000);
-    report_json_number(f, "watcher_lag_p99_ms", r->fleet.watcher_p99_us / 1000);
-    report_json_number(f, "queries", (double)r->counts[N_ASKED]);
-    report_json_number(f, "replies", (double)r->counts[N_REPLIES]);
-    report_json_number(f, "unanswered", (double)r->counts[N_UNANSWERED]);
-    report_json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
-    report_json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
-    report_json_histogram(f, "reply", &r->fleet.replies);
-    report_json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
-    report_json_number(f, "own_change_lateness_p99_us", r->fleet.change_late_p99_us);
-    report_json_number(f, "bus_bytes_from_target_per_s", result_per_s(r, N_RX_BYTES));
-    report_json_number(f, "connections", (double)r->counts[N_ACCEPTED]);
-    report_json_number(f, "referred", (double)r->counts[N_REFERRED]);
-    report_json_number(f, "retries", (double)r->counts[N_RETRIES]);
-    report_json_number(f, "accused", (double)r->counts[N_ACCUSED]);
-    report_json_number(f, "overdue", (double)r->counts[N_OVERDUE]);
+    bool is_mixed = r->counts[N_MESSAGES] > 0 && r->counts[N_CHANGES] > 0;
+
+    return is_mixed ? (double)NAN : result_cost_each_us(r, N_CHANGES);
+}
+
+void report_fleet_json(struct hs_buffer *out, const struct options *o, const struct result *r)
+{
+    report_json_number(out, "members", (double)r->formed);
+    report_json_number(out, "services", o->services);
+    report_json_number(out, "service_size", o->service_size);
+    report_json_number(out, "zones", o->zones);
+    report_json_number(out, "host_services", o->host_services);
+    report_json_number(out, "instance_tags", o->instance_tags);
+    report_json_number(out, "definitions_sent", (double)r->counts[N_DEFINITIONS]);
+    report_json_number(out, "changes", (double)r->counts[N_CHANGES]);
+    report_json_number(out, "cpu_per_change_us", cost_of_change_us(r));
+    report_json_number(out, "cpu_cores", r->target_cpu_s / r->measured_s);
+    report_json_number(out, "cpu_cores_without_changes", r->fleet.rest_cores);
+    report_json_number(out, "visible_changes", (double)r->fleet.timed_n);
+    report_json_number(out, "visible_p50_ms", r->p50_us / 1000);
+    report_json_number(out, "visible_p99_ms", r->p99_us / 1000);
+    hs_json_string(out, "visible_name", result_change_name(r));
+    report_json_histogram(out, "visible", &r->latency);
+    report_json_number(out, "watchers", o->watchers);
+    report_json_number(out, "watcher_replies", (double)r->fleet.watcher_replies_n);
+    report_json_number(out, "watcher_lag_p50_ms", r->fleet.watcher_p50_us / 1000);
+    report_json_number(out, "watcher_lag_p99_ms", r->fleet.watcher_p99_us / 1000);
+    report_json_number(out, "queries", (double)r->counts[N_ASKED]);
+    report_json_number(out, "replies", (double)r->counts[N_REPLIES]);
+    report_json_number(out, "unanswered", (double)r->counts[N_UNANSWERED]);
+    report_json_number(out, "reply_p50_us", r->fleet.reply_p50_us);
+    report_json_number(out, "reply_p99_us", r->fleet.reply_p99_us);
+    report_json_histogram(out, "reply", &r->fleet.replies);
+    report_json_number(out, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
+    report_json_number(out, "own_change_lateness_p99_us", r->fleet.change_late_p99_us);
+    report_json_number(out, "bus_bytes_from_target_per_s", result_per_s(r, N_RX_BYTES));
+    report_json_number(out, "connections", (double)r->counts[N_ACCEPTED]);
+    report_json_number(out, "referred", (double)r->counts[N_REFERRED]);
+    report_json_number(out, "retries", (double)r->counts[N_RETRIES]);
+    report_json_number(out, "accused", (double)r->counts[N_ACCUSED]);
+    report_json_number(out, "overdue", (double)r->counts[N_OVERDUE]);
     if (o->mode == MODE_FLEET) {
-        json_relay(f, o, r);
-        json_limit(f, o, r);
+        json_relay(out, o, r);
+        json_limit(out, o, r);
     }
-    report_json_number(f, "stalls", r->fleet.stalls_n);
+    report_json_number(out, "waiting_threads", r->waiting);
+    report_json_number(out, "stalls", r->fleet.stalls_n);
 }

@@ -1,8 +1,6 @@
 /* result.c - the figures that follow from the counters of a run. */
 #include "result.h"
 
-/* Less foreign load is within the error of the kernel's accounting. */
-static const double OTHER_CORES_MIN = 0.25;
 /* Threads also wait briefly at each wake-up, which limits no rate. */
 static const double WAITING_THREADS_MIN = 0.5;
 
@@ -33,6 +31,41 @@ const char *result_unit(const struct options *o, const struct result *r)
                                               [N_ANSWERED] = "PINGs answered"};
 
     return r->is_fleet && o->mode == MODE_JOIN ? "joins" : units[result_counts(o, r)];
+}
+
+static bool counts_relayed(const struct options *o, const struct result *r)
+{
+    return r->is_fleet && result_counts(o, r) == N_MESSAGES;
+}
+
+const struct histogram_copy *result_latency(const struct options *o, const struct result *r)
+{
+    return counts_relayed(o, r) ? &r->relay.latency : &r->latency;
+}
+
+const char *result_change_name(const struct result *r)
+{
+    return r->fleet.has_dns ? "change to DNS" : "change to list";
+}
+
+const char *result_latency_name(const struct options *o, const struct result *r)
+{
+    switch (o->mode) {
+    case MODE_FLEET:
+        return counts_relayed(o, r) ? "relayed" : result_change_name(r);
+    case MODE_JOIN:
+        return "time to join";
+    case MODE_TOPOLOGY:
+    case MODE_ECHO:
+        return "reply time";
+    case MODE_BROADCAST:
+    case MODE_SUBSCRIBERS:
+        return "to each";
+    case MODE_CHECK:
+        return "confirmed";
+    default:
+        return "PING to PONG";
+    }
 }
 
 void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,
@@ -85,9 +118,9 @@ bool result_lacks_answers(const struct result *r)
     return 100 * r->counts[N_UNANSWERED] > r->counts[N_ASKED];
 }
 
-bool result_is_starved(const struct result *r)
+bool cores_are_starved(double others, double waiting)
 {
-    return r->others >= OTHER_CORES_MIN && r->waiting >= WAITING_THREADS_MIN;
+    return others >= OTHER_CORES_MIN && waiting >= WAITING_THREADS_MIN;
 }
 
 bool result_misses_deadline(const struct options *o, const struct result *r)

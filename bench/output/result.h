@@ -6,14 +6,17 @@
 
 #include "cli/options.h"
 #include "fleet_figures.h"
+#include "hearsay/json.h"
 #include "histogram.h"
 #include "os/sys.h"
+#include "spread.h"
 #include "units.h"
 
 enum {
     SAMPLE_MS = 100,     /* the period of Redis's cluster timer */
     SAMPLES_MAX = 36000, /* a plot omits later samples */
     VERSION_TEXT_SIZE = 80,
+    FLAGS_TEXT_SIZE = 4096,
 };
 
 enum count {
@@ -50,9 +53,13 @@ enum count {
 };
 
 #define NEAR_LIMIT 0.85 /* of a core: above this, the load generator may limit the result */
+/* Less foreign load is within the error of the kernel's accounting. */
+#define OTHER_CORES_MIN 0.25
 
 struct sample {
-    float at_s, rate, p50_us, p99_us;
+    float at_s, rate;
+    float p50_us, p99_us;          /* 0 if nothing was timed */
+    float cpu_percent, memory_mib; /* of the target; NAN if unknown */
 };
 
 struct result {
@@ -66,6 +73,8 @@ struct result {
     double p50_us, p90_us, p99_us, p999_us, max_us;
     struct histogram_copy latency;
     char target_version[VERSION_TEXT_SIZE]; /* with the server's name; empty if unknown */
+    char target_flags[FLAGS_TEXT_SIZE];     /* a JSON object; empty if unknown */
+    pid_t plotted_pid;                      /* the process that the samples describe, or 0 */
     double late_p999_us, late_max_us;       /* of this tool's heartbeats */
     double target_cpu_s, target_user_s, target_system_s, own_cpu_s, busiest, others;
     double form_cpu_s, owner_cpu_s;
@@ -87,6 +96,8 @@ struct sampler {
     struct histogram_copy last;
     int64_t began_ns, last_ns;
     uint64_t last_n;
+    double cpu_s; /* of the target, at cpu_ns */
+    int64_t cpu_ns;
 };
 
 /* Adds a sample for the time since the last sample. `all` and `n` are running totals. */
@@ -96,24 +107,36 @@ void sampler_add(struct sampler *s, struct result *r, const struct histogram_cop
 /* Where the text goes: standard output, unless the JSON goes there. */
 FILE *report_stream(const struct options *o);
 void report_text(FILE *f, const struct options *o, const struct result *r);
-bool report_json(const struct options *o, const struct result *r);
-/* The parts that all modes share. report_json_begin() returns NULL after printing the reason. */
+/* Writes the run's whole JSON object. */
+void report_json(struct hs_buffer *out, const struct options *o, const struct result *r);
+/* The parts that all modes share. */
 void report_latency(FILE *f, const char *title, const struct result *r);
 void report_unsent(FILE *f, const struct result *r);
-void report_json_number(FILE *f, const char *name, double v);
-void report_json_text(FILE *f, const char *name, const char *text);
-void report_json_histogram(FILE *f, const char *prefix, const struct histogram_copy *h);
-void report_json_limit(FILE *f, enum limit limit);
-void report_json_ramp(FILE *f, const struct ramp_result *ramp);
-FILE *report_json_begin(const struct options *o, const struct result *r);
-void report_json_latency(FILE *f, const char *prefix, const struct result *r);
-bool report_json_end(FILE *f);
+/* Opens the object, with the command line and the machine. `r` is NULL for several runs. */
+void report_json_begin(struct hs_buffer *out, const struct options *o, const struct result *r);
+/* NAN and infinity become null. */
+void report_json_number(struct hs_buffer *out, const char *key, double v);
+void report_json_spread(struct hs_buffer *out, const char *key, struct spread s);
+/* Copies a value that is JSON already. An empty text becomes null. */
+void report_json_copy(struct hs_buffer *out, const char *key, const char *text, size_t n);
+void report_json_histogram(struct hs_buffer *out, const char *prefix,
+                           const struct histogram_copy *h);
+/* The percentiles, and the histogram. */
+void report_json_latency(struct hs_buffer *out, const char *prefix, const struct histogram_copy *h);
+void report_json_limit(struct hs_buffer *out, enum limit limit);
+void report_json_ramp(struct hs_buffer *out, const struct ramp_result *ramp);
+/* Writes the text to the file of --json, and frees it. False after printing the reason. */
+bool report_json_save(struct hs_buffer *out, const struct options *o);
 /* The lines and fields that only a fleet has. */
 void report_fleet_text(FILE *f, const struct options *o, const struct result *r);
-void report_fleet_json(FILE *f, const struct options *o, const struct result *r);
+void report_fleet_json(struct hs_buffer *out, const struct options *o, const struct result *r);
 bool report_svg(const struct options *o, const struct result *r, const struct sample *samples);
 /* The mode's unit of work (PINGs, replies or deliveries), its rate, and its cost to the target. */
 const char *result_unit(const struct options *o, const struct result *r);
+/* The latency of that unit, and its name in the report. */
+const struct histogram_copy *result_latency(const struct options *o, const struct result *r);
+const char *result_latency_name(const struct options *o, const struct result *r);
+const char *result_change_name(const struct result *r);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
 /* The target's CPU time beyond that of a fleet at rest, for each of the counted events. */
@@ -122,7 +145,7 @@ double result_per_s(const struct result *r, enum count c);
 /* Whether more than 1 % of the queries stayed unanswered, which fails the run. */
 bool result_lacks_answers(const struct result *r);
 /* Whether other programs took CPU time for which the target or the tool was waiting. */
-bool result_is_starved(const struct result *r);
+bool cores_are_starved(double others, double waiting);
 /* Whether no step of a ramp has held, or another run has missed a --within of the command line. */
 bool result_misses_deadline(const struct options *o, const struct result *r);
 void result_set_latencies(struct result *r, const struct histogram_copy *h);

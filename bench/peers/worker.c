@@ -44,6 +44,7 @@ static void handle(struct worker *w, const struct epoll_event *ev)
     case HANDLE_SERVER:
         server_ready(w, ev->data.ptr);
         break;
+    case HANDLE_HEARER:
     case HANDLE_WATCHER: /* fleet mode has no workers */
         break;
     }

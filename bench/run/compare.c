@@ -1,244 +1,182 @@
-/* compare.c - measures two servers alternately (A B A B), because a machine's speed drifts. Each
- * run has its own process. */
-#include <dirent.h>
-#include <errno.h>
-#include <signal.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
+/* compare.c - --compare: the figures of two servers, or of two saved results, and their ratios. */
+#include "side.h"
 
 #include "bench.h"
 
-enum {
-    PORT_FIRST = 21000, /* below the ephemeral ports, bus ports included */
-    PORTS_N = 1000,
-    START_MS = 15000, /* for a server to answer, and to stop */
-    STEP_MS = 50,
-};
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
 
-struct figures { /* of one run */
-    double rate, cost_us, core, p50_us, p99_us, p999_us, rss_mb, peak_mb, joined_s, failed_s;
-};
-
-/* Expands the command's placeholders. Returns false if the result is too long. */
-static bool fill_in(const char *from, uint16_t port, const char *dir, char *to, size_t n)
+/* Each ratio is that of one round, whose two runs have met nearly the same machine. */
+static struct spread ratio_of(const struct side sides[2], enum figure f)
 {
-    size_t used = 0;
+    double ratios[ROUNDS_MAX];
 
-    while (*from != '\0' && used + 1 < n) {
-        if (strncmp(from, "{port}", 6) == 0) {
-            used += (size_t)snprintf(to + used, n - used, "%u", port);
-            from += 6;
-        } else if (strncmp(from, "{dir}", 5) == 0) {
-            used += (size_t)snprintf(to + used, n - used, "%s", dir);
-            from += 5;
-        } else {
-            to[used++] = *from++;
-        }
-    }
-    to[used < n ? used : n - 1] = '\0';
-    return *from == '\0';
+    for (uint32_t i = 0; i < sides[0].runs_n; i++)
+        ratios[i] = figure_value(f, sides[0].runs[i]) / figure_value(f, sides[1].runs[i]);
+    return spread_of(ratios, sides[0].runs_n);
 }
 
-static pid_t start(const char *command, uint16_t port, const char *dir)
+static bool is_measured(const struct side sides[2], enum figure f)
 {
-    char line[4096] = "exec ";
-    char log[600];
-    pid_t pid;
-
-    if (!fill_in(command, port, dir, line + 5, sizeof(line) - 5))
-        return -1;
-    snprintf(log, sizeof(log), "%s/log", dir);
-    (void)proc_raise_files(1u << 16); /* the server inherits the limit */
-    (void)fflush(stdout);             /* or the child would print it again */
-    pid = fork();
-    if (pid == 0) {
-        if (freopen(log, "w", stdout) == NULL || dup2(1, 2) < 0 || chdir(dir) != 0)
-            _exit(127);
-        execl("/bin/sh", "sh", "-c", line, (char *)NULL);
-        _exit(127);
-    }
-    return pid;
+    return !isnan(side_spread(&sides[0], f).median) || !isnan(side_spread(&sides[1], f).median);
 }
 
-static bool answers(const struct options *o, pid_t pid)
+static void print_row(FILE *to, const struct side sides[2], enum figure f)
 {
-    siginfo_t exited = {0};
-    bool has_replied = false;
+    struct spread ratio = ratio_of(sides, f);
 
-    for (uint32_t ms = 0; ms < START_MS && !has_replied && !is_interrupted; ms += STEP_MS) {
-        struct target t;
-        sleep_ms(STEP_MS);
-        if (waitid(P_PID, (id_t)pid, &exited, WEXITED | WNOHANG | WNOWAIT) != 0 ||
-            exited.si_pid != 0)
-            return false;
-        /* The echo server only has to listen. The run reports a missing password itself. */
-        has_replied =
-            target_open(&t, o) && (o->mode == MODE_ECHO || TARGET_CALL(&t, "PING") != NULL ||
-                                   strncmp(t.error, "NOAUTH", 6) == 0);
-        target_close(&t);
+    fprintf(to, "%-24s", FIGURE_LABEL(f, sides[0].runs[0]));
+    for (uint32_t which = 0; which < 2; which++) {
+        double median = side_spread(&sides[which], f).median;
+        if (isnan(median))
+            fprintf(to, " %12s", "-");
+        else
+            fprintf(to, " %12.*f", units_decimals(median), median);
     }
-    return has_replied;
+    if (!isnan(ratio.median))
+        fprintf(to, "   %8.3f (%.3f to %.3f)", ratio.median, ratio.lowest, ratio.highest);
+    fputs("\n", to);
 }
 
-static void stop(pid_t pid)
+static void print_table(FILE *to, const struct side sides[2])
 {
-    int status;
-
-    kill(pid, SIGTERM);
-    for (uint32_t ms = 0; ms < START_MS; ms += STEP_MS) {
-        if (waitpid(pid, &status, WNOHANG) != 0)
-            return;
-        sleep_ms(STEP_MS);
-    }
-    kill(pid, SIGKILL);
-    (void)waitpid(pid, &status, 0);
+    fprintf(to, "%-24s %12s %12s   %8s\n", "", "A", "B", "A/B");
+    for (enum figure f = 0; f < FIGURES; f++)
+        if (is_measured(sides, f))
+            print_row(to, sides, f);
+    fprintf(to, "\"rate/s\" and \"each\" count %s.\n",
+            JSON_TEXT(json_member(sides[0].runs[0], "unit")));
 }
 
-static struct figures figures_of(const struct options *o, const struct result *r)
+static bool save_json(const struct options *o, const struct side sides[2], bool is_valid)
 {
-    bool has_relayed = r->is_fleet && r->counts[N_MESSAGES] > 0;
+    struct hs_buffer out = {0};
 
-    return (struct figures){
-        .rate = result_rate(o, r),
-        .cost_us = result_cost_us(o, r),
-        .core = r->measured_s > 0 ? r->target_cpu_s / r->measured_s * 100 : 0,
-        .p50_us = has_relayed ? r->relay.p50_us : r->p50_us,
-        .p99_us = has_relayed ? r->relay.p99_us : r->p99_us,
-        .p999_us = has_relayed ? r->relay.p999_us : r->p999_us,
-        .rss_mb = (double)r->rss_kb / 1024,
-        .peak_mb = (double)r->peak_kb / 1024,
-        .joined_s = r->form_s,
-        .failed_s = r->last_fail_s,
-    };
+    report_json_begin(&out, o, NULL);
+    hs_json_uint(&out, "rounds", sides[0].runs_n);
+    hs_json_bool(&out, "valid", is_valid);
+    hs_json_open(&out, "figures", '{');
+    for (enum figure f = 0; f < FIGURES; f++) {
+        if (!is_measured(sides, f))
+            continue;
+        hs_json_open(&out, figure_key(f), '{');
+        report_json_spread(&out, "a", side_spread(&sides[0], f));
+        report_json_spread(&out, "b", side_spread(&sides[1], f));
+        report_json_spread(&out, "ratio", ratio_of(sides, f));
+        hs_json_close(&out, '}');
+    }
+    hs_json_close(&out, '}');
+    for (const struct side *s = sides; s < sides + 2; s++) {
+        hs_json_open(&out, s == sides ? "a" : "b", '{');
+        side_json(&out, s);
+        hs_json_open(&out, "runs", '[');
+        for (uint32_t i = 0; i < s->runs_n; i++)
+            report_json_copy(&out, NULL, s->runs[i].p, s->runs[i].n);
+        hs_json_close(&out, ']');
+        hs_json_close(&out, '}');
+    }
+    hs_json_close(&out, '}');
+    return report_json_save(&out, o);
 }
 
-/* Runs in a child process, which prints its report and returns the figures. */
-static int measure(const struct options *o, struct figures *out)
+static int measure_servers(const struct options *o, struct side sides[2])
 {
-    int ends[2], status = 2;
-    pid_t pid;
+    int status = 0;
 
-    if (pipe(ends) != 0 || fflush(stdout) != 0 || (pid = fork()) < 0)
-        return 2;
-    if (pid == 0) {
-        struct sample *samples = calloc(SAMPLES_MAX, sizeof(*samples));
-        struct result r;
-        int code = samples == NULL ? 2 : dispatch_run(o, &r, samples);
-        if (code != 2) {
-            struct figures f = figures_of(o, &r);
-            report_text(stdout, o, &r);
-            fflush(stdout);
-            code = write(ends[1], &f, sizeof(f)) == sizeof(f) ? code : 2;
-        }
-        _exit(code);
+    for (uint32_t which = 0; which < 2; which++) {
+        const char *words[] = {"/bin/sh", "-c", "eval \"exec $1\"", "sh", o->compare[which]};
+        memcpy(sides[which].words, words, sizeof(words));
+        sides[which].options = *o;
     }
-    close(ends[1]);
-    ssize_t got = read(ends[0], out, sizeof(*out));
-    close(ends[0]);
-    if (is_interrupted)
-        kill(pid, SIGTERM);
-    if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) != pid || !WIFEXITED(status) ||
-        got != sizeof(*out))
-        return 2;
-    return WEXITSTATUS(status);
-}
-
-/* Removes a server's directory, unless it has subdirectories. */
-static void clear(const char *dir)
-{
-    struct dirent *e;
-    DIR *d = opendir(dir);
-
-    while (d != NULL && (e = readdir(d)) != NULL)
-        (void)unlinkat(dirfd(d), e->d_name, 0);
-    if (d != NULL)
-        closedir(d);
-    (void)rmdir(dir);
-}
-
-static int one(const struct options *given, uint32_t which, uint32_t n, struct figures *out)
-{
-    char dir[] = "/tmp/hearsay-bench-XXXXXX";
-    struct options o = *given;
-    int status = 2;
-    pid_t pid;
-
-    if (mkdtemp(dir) == NULL) {
-        fprintf(stderr, "hearsay-bench: cannot create a directory for the server: %s\n",
-                strerror(errno));
-        return 2;
+    for (uint32_t i = 0; i < 2 * o->rounds && status != 2; i++) {
+        fprintf(report_stream(o), "--- %c, run %u: %s\n", "AB"[i % 2], i / 2 + 1,
+                o->compare[i % 2]);
+        status = (int)hs_max(status, side_run(&sides[i % 2], INT64_MAX));
     }
-    o.port = PORT_FIRST + ((uint32_t)getpid() * 16 + n) % PORTS_N;
-    o.bus_port = 0;
-    memcpy(o.host, "127.0.0.1", 10);
-    printf("--- %c, run %u: %s\n", 'A' + (int)which, n / 2 + 1, given->compare[which]);
-    pid = start(given->compare[which], (uint16_t)o.port, dir);
-    if (pid > 0 && answers(&o, pid)) {
-        o.target_pid = (uint32_t)pid;
-        status = measure(&o, out);
-    } else if (!is_interrupted) {
-        (void)refuse("the server did not answer PING. See %s/log", dir);
-    }
-    if (pid > 0)
-        stop(pid);
-    if (status == 0 || is_interrupted) /* otherwise the server's log is needed */
-        clear(dir);
+    if (status != 2)
+        fprintf(report_stream(o), "--- medians of %u rounds\n", o->rounds);
     return status;
 }
 
-static int by_size(const void *a, const void *b)
+static void print_origin(FILE *to, char letter, const char *path, struct json run)
 {
-    double x = *(const double *)a, y = *(const double *)b;
+    struct json words = json_member(run, "command_line");
 
-    return (x > y) - (x < y);
+    fprintf(to, "--- %c: %s\n", letter, path);
+    if (words.n > 0) {
+        fputs("command       ", to);
+        for (struct json key, word; json_shift(&words, &key, &word);)
+            fprintf(to, " %s", JSON_TEXT(word));
+        fputs("\n", to);
+    }
+    fprintf(to, "target         %s\nmachine        %s; %s\n",
+            JSON_TEXT(json_member(run, "target_version")), JSON_TEXT(json_member(run, "machine")),
+            JSON_TEXT(json_member(run, "cpu_model")));
 }
 
-/* Prints both medians, and the ratio of A to B with its spread over the rounds. */
-static void line(const char *name, const struct figures *f, uint32_t rounds, size_t off)
+static void print_own_flags(FILE *to, struct json run, struct json other_run)
 {
-    double v[2][ROUNDS_MAX], ratio[ROUNDS_MAX];
+    struct json flags = json_member(run, "target_flags");
+    struct json others = json_member(other_run, "target_flags");
 
-    for (uint32_t i = 0; i < rounds; i++) {
-        for (uint32_t which = 0; which < 2; which++) {
-            const char *at = (const char *)&f[2 * i + which] + off;
-            memcpy(&v[which][i], at, sizeof(double));
-        }
-        ratio[i] = v[1][i] > 0 ? v[0][i] / v[1][i] : 0;
+    for (struct json key, value; json_shift(&flags, &key, &value);)
+        if (!json_equals(value, json_member(others, JSON_TEXT(key))))
+            fprintf(to, "flag           %s %s\n", JSON_TEXT(key), JSON_TEXT(value));
+}
+
+static bool has_failed(struct json run)
+{
+    static const char *const faults[] = {"wrong_answers", "overdue",      "lost",
+                                         "duplicated",    "out_of_order", "clients_failed",
+                                         "incomplete",    "miscounted"};
+
+    for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
+        if (json_number(run, faults[i]) > 0)
+            return true;
+    return 100 * json_number(run, "unanswered") > json_number(run, "queries") ||
+           strcmp(JSON_TEXT(json_member(run, "verdict")), "FAIL") == 0;
+}
+
+static int load_results(const struct options *o, struct side sides[2])
+{
+    static const char *const keys[] = {"mode", "unit"};
+    FILE *to = report_stream(o);
+
+    if (side_load(&sides[0], o->compare[0]) != 0 || side_load(&sides[1], o->compare[1]) != 0)
+        return 2;
+    const struct json runs[] = {sides[0].runs[0], sides[1].runs[0]};
+
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        struct json a = json_member(runs[0], keys[i]), b = json_member(runs[1], keys[i]);
+        if (!json_equals(a, b))
+            return refuse("%s has the %s '%s', and %s has '%s', so they cannot be compared",
+                          o->compare[0], keys[i], JSON_TEXT(a), o->compare[1], JSON_TEXT(b));
     }
-    qsort(v[0], rounds, sizeof(double), by_size);
-    qsort(v[1], rounds, sizeof(double), by_size);
-    qsort(ratio, rounds, sizeof(double), by_size);
-    double a = v[0][rounds / 2], b = v[1][rounds / 2];
-    printf("%-16s %12.*f %12.*f   %8.3f (%.3f to %.3f)\n", name, units_decimals(a), a,
-           units_decimals(b), b, ratio[rounds / 2], ratio[0], ratio[rounds - 1]);
+    for (uint32_t which = 0; which < 2; which++) {
+        print_origin(to, "AB"[which], o -> compare[which], runs[which]);
+        print_own_flags(to, runs[which], runs[1 - which]);
+    }
+    fputs("--- one run each, so the spread is unknown\n", to);
+    return has_failed(runs[0]) || has_failed(runs[1]);
 }
 
 int compare_run(const struct options *o)
 {
-    struct figures f[2 * ROUNDS_MAX];
-    int status = 0;
+    struct side *sides = calloc(2, sizeof(*sides));
 
-    for (uint32_t i = 0; i < 2 * o->rounds; i++) {
-        int s = one(o, i % 2, i, &f[i]);
-        if (s == 2 || is_interrupted)
-            return 2;
-        status = s > status ? s : status;
-    }
-    printf("--- medians of %u rounds\n%-16s %12s %12s   %8s\n", o->rounds, "", "A", "B", "A/B");
-    line("rate/s", f, o->rounds, offsetof(struct figures, rate));
-    line("CPU us each", f, o->rounds, offsetof(struct figures, cost_us));
-    line("CPU % of core", f, o->rounds, offsetof(struct figures, core));
-    line("p50 us", f, o->rounds, offsetof(struct figures, p50_us));
-    line("p99 us", f, o->rounds, offsetof(struct figures, p99_us));
-    line("p99.9 us", f, o->rounds, offsetof(struct figures, p999_us));
-    line("memory MiB", f, o->rounds, offsetof(struct figures, rss_mb));
-    line("peak MiB", f, o->rounds, offsetof(struct figures, peak_mb));
-    line("joined s", f, o->rounds, offsetof(struct figures, joined_s));
-    if (o->mode == MODE_STORM)
-        line("last FAIL s", f, o->rounds, offsetof(struct figures, failed_s));
-    if (status != 0)
-        puts("Warning: a run has failed, so these ratios are not valid. See its report above.");
+    if (sides == NULL)
+        return refuse("not enough memory");
+    int status = options_compare_files(o) ? load_results(o, sides) : measure_servers(o, sides);
+
+    if (status != 2)
+        print_table(report_stream(o), sides);
+    if (status == 1)
+        fputs("Warning: a run has failed, so these ratios are not valid.\n", report_stream(o));
+    if (status != 2 && o->json != NULL && !save_json(o, sides, status == 0))
+        status = 2;
+    side_free(&sides[0]);
+    side_free(&sides[1]);
+    free(sides);
     return status;
 }

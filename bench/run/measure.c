@@ -1,6 +1,4 @@
 /* measure.c - the phases of a run: form the cluster, open the links, warm up and measure. */
-#include <stdlib.h>
-
 #include "bench.h"
 
 enum {
@@ -9,14 +7,11 @@ enum {
     FIRST_PEER_MS = 15000,
 };
 
-/* The counters at the previous sample. */
 struct watch {
     struct bench *b;
     struct result *r;
-    struct sample *samples;
-    struct histogram_copy *last;
-    int64_t from_ns, last_ns;
-    uint64_t last_n, accepted;
+    struct sampler sampler;
+    uint64_t accepted;
 };
 
 /* Sleeps in short steps. Returns false if the run was interrupted. */
@@ -73,27 +68,10 @@ static void latencies(const struct bench *b, struct histogram_copy *h)
 
 static void take_sample(struct watch *w)
 {
-    struct histogram_copy *h = calloc(1, sizeof(*h));
-    uint64_t n = count_sum(w->b, result_counts(w->b->o, w->r));
-    int64_t now = mono_ns();
+    struct histogram_copy all;
 
-    if (h == NULL || w->r->samples_n == SAMPLES_MAX) {
-        free(h);
-        return;
-    }
-    latencies(w->b, h);
-    struct histogram_copy all = *h;
-    histogram_subtract(h, w->last);
-    w->samples[w->r->samples_n++] = (struct sample){
-        .at_s = (float)((double)(now - w->from_ns) / 1e9),
-        .rate = (float)((double)(n - w->last_n) * 1e9 / (double)(now - w->last_ns)),
-        .p50_us = (float)(histogram_quantile(h, 0.5) / 1000),
-        .p99_us = (float)(histogram_quantile(h, 0.99) / 1000),
-    };
-    *w->last = all;
-    w->last_n = n;
-    w->last_ns = now;
-    free(h);
+    latencies(w->b, &all);
+    sampler_add(&w->sampler, w->r, &all, count_sum(w->b, result_counts(w->b->o, w->r)), mono_ns());
 }
 
 static void kill_some(struct bench *b)
@@ -123,7 +101,7 @@ static bool await_suspicion(struct watch *w)
 static void sampling(struct watch *w)
 {
     const struct options *o = w->b->o;
-    int64_t end = w->from_ns + (int64_t)o->duration_ms * 1000000;
+    int64_t end = w->sampler.began_ns + (int64_t)o->duration_ms * 1000000;
     bool storm = o->mode == MODE_STORM;
 
     for (uint32_t steps = 1; mono_ns() < end && pause_ms(SAMPLE_MS); steps++) {
@@ -133,11 +111,9 @@ static void sampling(struct watch *w)
             kill_some(w->b);
         if (storm && steps % 10 == 0 && count_sum(w->b, N_FAILS) == w->b->world.killed_n)
             break;
-        if (steps % 10 == 0 && o->progress && w->r->samples_n > 0) {
-            fprintf(stderr, "\r%5.1f s  %10.0f /s   p99 %8s   ",
-                    (double)w->samples[w->r->samples_n - 1].at_s,
-                    (double)w->samples[w->r->samples_n - 1].rate,
-                    TIME_TEXT(w->samples[w->r->samples_n - 1].p99_us));
+        if (steps % 10 == 0 && o->progress) {
+            fprintf(stderr, "\r%5.1f s  %10.0f /s   p99 %8s   ", (double)w->sampler.latest.at_s,
+                    (double)w->sampler.latest.rate, TIME_TEXT(w->sampler.latest.p99_us));
         }
     }
 }
@@ -156,13 +132,13 @@ static void measure(struct watch *w)
         counts[c] = count_sum(b, (enum count)c);
     for (uint32_t i = 0; i < b->workers_n; i++)
         cpu[i] = atomic_load(&b->workers[i].counts[N_CPU_NS]);
-    w->from_ns = w->last_ns = mono_ns();
-    w->last_n = counts[result_counts(b->o, r)];
+    w->sampler.began_ns = w->sampler.last_ns = mono_ns();
+    w->sampler.last_n = counts[result_counts(b->o, r)];
     atomic_store(&b->phase, PHASE_MEASURE);
     sampling(w);
     if (!target_usage(&b->target, &after) || !has_before)
         after = before;
-    r->measured_s = (double)(mono_ns() - w->from_ns) / 1e9;
+    r->measured_s = (double)(mono_ns() - w->sampler.began_ns) / 1e9;
     for (uint32_t c = 0; c < COUNTS; c++)
         r->counts[c] = count_sum(b, (enum count)c) - counts[c];
     for (uint32_t i = 0; i < b->workers_n; i++) {
@@ -238,7 +214,7 @@ static int form(struct watch *w)
 int measure_run(struct bench *b, struct result *r, struct sample *samples)
 {
     struct histogram_copy last = {0};
-    struct watch w = {.b = b, .r = r, .samples = samples, .last = &last};
+    struct watch w = {.b = b, .r = r, .sampler.samples = samples};
 
     if (form(&w) != 0)
         return 2;

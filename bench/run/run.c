@@ -59,7 +59,7 @@ static int benchmark(struct bench *b, struct result *r, struct sample *samples)
 {
     struct usage at_end = {0};
 
-    memcpy(r->target_version, b->target.version, VERSION_TEXT_SIZE);
+    target_describe(&b->target, r);
     r->is_from_info = b->target.pid == 0;
     r->is_bus_tls = b->target.is_bus_tls;
     for (uint32_t i = 0; i < b->workers_n; i++)
@@ -117,8 +117,7 @@ int run(const struct options *o, struct result *r, struct sample *samples)
     bool is_claimed = prepare(&b) == 0 && target_claim(&b.target) == 0;
     int status = is_claimed ? benchmark(&b, r, samples) : 2;
     stop_peers(&b);
-    /* --compare discards its targets. */
-    if (is_claimed && o->compare[0] == NULL && target_clean(&b.target) != 0 && status == 0)
+    if (is_claimed && !options_start_targets(o) && target_clean(&b.target) != 0 && status == 0)
         status = 2;
     target_close(&b.target);
     return status;

@@ -4,15 +4,20 @@
 #include <stdio.h>
 #include <string.h>
 
+void inbox_channel_name(struct inbox_channel *c, const char *name, uint32_t payload_len)
+{
+    snprintf(c->name, sizeof(c->name), "%s", name);
+    c->head_len =
+        (uint32_t)snprintf(c->head, sizeof(c->head), "*3\r\n$7\r\nmessage\r\n$%zu\r\n%s\r\n$%u\r\n",
+                           strlen(name), name, payload_len);
+}
+
 void inbox_channel_init(struct inbox_channel *c, uint32_t run, uint32_t ix, uint32_t payload_len)
 {
     char name[sizeof(c->name)] = "";
 
     snprintf(name, sizeof(name), "bench:%06x:%u", run & 0xffffff, ix);
-    memcpy(c->name, name, sizeof(name));
-    c->head_len =
-        (uint32_t)snprintf(c->head, sizeof(c->head), "*3\r\n$7\r\nmessage\r\n$%zu\r\n%s\r\n$%u\r\n",
-                           strlen(name), name, payload_len);
+    inbox_channel_name(c, name, payload_len);
 }
 
 void inbox_start(struct inbox *in, const struct inbox_group *g, uint32_t channel_ix)

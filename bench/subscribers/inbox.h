@@ -42,6 +42,8 @@ struct inbox {
     struct inbox_stamp stamp;
 };
 
+/* The name must fit. */
+void inbox_channel_name(struct inbox_channel *c, const char *name, uint32_t payload_len);
 void inbox_channel_init(struct inbox_channel *c, uint32_t run, uint32_t ix, uint32_t payload_len);
 /* Sets the expected numbers for the channel with this index. */
 void inbox_start(struct inbox *in, const struct inbox_group *g, uint32_t channel_ix);

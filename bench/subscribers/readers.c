@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { EVENTS_MAX = 256, WAIT_MS = 20 };
@@ -115,6 +116,16 @@ void readers_close(struct fanout *f)
         stream_close(&f->subscribers[ix].stream);
         free(f->subscribers[ix].inbox.next);
     }
+}
+
+double reader_cpu_s(const struct reader *r)
+{
+    struct timespec used = {0};
+    clockid_t clock;
+
+    if (pthread_getcpuclockid(r->has_thread ? r->thread : pthread_self(), &clock) == 0)
+        (void)clock_gettime(clock, &used);
+    return (double)used.tv_sec + (double)used.tv_nsec / 1e9;
 }
 
 struct histogram_copy readers_latency(const struct fanout *f)

@@ -67,6 +67,7 @@ int readers_open(struct fanout *f);
 /* Afterwards, the caller may read the counters of all groups. */
 void readers_close(struct fanout *f);
 void reader_wait(struct reader *r, int64_t timeout_ns);
+double reader_cpu_s(const struct reader *r); /* call it on the main thread */
 struct histogram_copy readers_latency(const struct fanout *f);
 
 #endif

@@ -1,6 +1,7 @@
 /* subscribers_run.c - the phases of subscribers mode: connect, warm up, measure, drain. */
 #include "subscribers.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +36,11 @@ static void measure(struct fanout *f, struct result *r, struct sample *samples)
 
     r->target_known = target_usage(&f->target, &before);
     double own_s = proc_own_cpu_s(), busy_s = proc_busy_s();
-    int64_t began_ns = mono_ns(), cpu_ns = hs_clock_cpu_ns();
+    double cpu_s[THREADS_MAX] = {0};
+
+    for (uint32_t ix = 0; ix < f->readers_n; ix++)
+        cpu_s[ix] = reader_cpu_s(&f->readers[ix]);
+    int64_t began_ns = mono_ns();
     uint64_t accepted_n = publishers_sum(f, began_ns).accepted_n;
     struct histogram_copy warmup = readers_latency(f);
 
@@ -44,7 +49,8 @@ static void measure(struct fanout *f, struct result *r, struct sample *samples)
     struct publisher_totals totals = publishers_sum(f, mono_ns());
 
     r->measured_s = (double)(mono_ns() - began_ns) / 1e9;
-    r->busiest = (double)(hs_clock_cpu_ns() - cpu_ns) / 1e9 / r->measured_s;
+    for (uint32_t ix = 0; ix < f->readers_n; ix++)
+        r->busiest = fmax(r->busiest, (reader_cpu_s(&f->readers[ix]) - cpu_s[ix]) / r->measured_s);
     r->target_known = r->target_known && target_usage(&f->target, &after);
     result_set_usage(r, &before, r->target_known ? &after : &before, proc_own_cpu_s() - own_s,
                      proc_busy_s() - busy_s);
@@ -89,6 +95,7 @@ static int benchmark(struct fanout *f, struct result *r, struct sample *samples)
 
     if (target_attach(&f->target, o) != 0)
         return 2;
+    target_describe(&f->target, r);
     if (proc_raise_files(files_n) < files_n)
         return refuse("this tool needs %u file descriptors. Raise the limit (ulimit -n), or use "
                       "fewer --subscribers.",
@@ -101,7 +108,6 @@ static int benchmark(struct fanout *f, struct result *r, struct sample *samples)
     f->began_ns = mono_ns();
     r->form_s = (double)(f->began_ns - began_ns) / 1e9;
     r->is_from_info = f->target.pid == 0;
-    memcpy(r->target_version, f->target.version, VERSION_TEXT_SIZE);
     send_for(f, "warming up", o->warmup_ms, r, samples);
     if (f->failed_n == 0 && !is_interrupted)
         measure(f, r, samples);

@@ -104,6 +104,14 @@ bool target_is_fleet(struct target *t);
 bool target_members(struct target *t, struct members *m);
 bool target_usage(struct target *t, struct usage *u);
 
+/* ---- describe.c ---- */
+
+/* The directives that set the cost of a load. None names a file, an address or a secret. The list
+ * ends with NULL. */
+extern const char *const cost_directives[];
+/* Records the target's version and flags in the result, and its process for the plot. */
+void target_describe(struct target *t, struct result *r);
+
 /* ---- admit.c ---- */
 
 /* Checks that the target is an empty node that nobody depends on. Changes nothing. */

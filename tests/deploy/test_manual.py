@@ -29,6 +29,7 @@ class Manual(unittest.TestCase):
         if done.returncode != 0:
             raise RuntimeError(done.stderr)
         cls.help = {p: out(BUILD / p, "--help").stdout for p in PROGRAMS}
+        cls.help["hearsay-bench"] = out(BUILD / "hearsay-bench", "--help", "all").stdout
 
     def page(self, name):
         return next((self.dir / "man").glob(name + ".[0-9]")).read_text().replace("\\-", "-")

@@ -19,7 +19,7 @@ ABOUT = {
     "hearsayd": "gossip server for fleets and Redis clusters",
     "hearsay.conf": "configuration of hearsayd",
     "hearsayctl": "inspect and manage a cluster through a hearsayd node",
-    "hearsay-bench": "benchmark one node against an emulated cluster",
+    "hearsay-bench": "measure and tune a node under load",
     "hearsay-sim": "run clusters in virtual time",
     "hearsay-decode": "print Redis Cluster bus frames",
 }
@@ -306,7 +306,8 @@ def zsh(name, text):
 def main(out, programs):
     helps = {}
     for program in map(pathlib.Path, programs):
-        done = subprocess.run([*EMULATOR, program.resolve(), "--help"], capture_output=True,
+        words = ["--help", "all"] if program.name == "hearsay-bench" else ["--help"]
+        done = subprocess.run([*EMULATOR, program.resolve(), *words], capture_output=True,
                               text=True, check=True, stdin=subprocess.DEVNULL, timeout=60)
         helps[program.name] = Help(done.stdout)
     names = [*helps, "hearsay.conf"]

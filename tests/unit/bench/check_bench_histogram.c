@@ -58,3 +58,24 @@ TEST(a_difference_is_what_came_between)
     ck_assert_uint_eq(copy.total, 1);
     ck_assert_double_gt(histogram_quantile(&copy, 0.5), 900000);
 }
+
+TEST(a_percentile_is_the_maximum_only_if_no_lower_value_qualifies)
+{
+    histogram_record(&h, 10);
+    histogram_record(&h, 20);
+    ck_assert_double_eq(quantile(0.5), 10);
+    for (int i = 2; i < 99; i++)
+        histogram_record(&h, 10);
+    ck_assert_double_eq(quantile(0.99), 20); /* of 99 values, one is more than 1 % */
+    histogram_record(&h, 10);
+    ck_assert_double_eq(quantile(0.99), 10);
+    ck_assert_double_eq(quantile(1), 20);
+}
+
+TEST(every_percentile_of_a_known_sample_has_its_rank)
+{
+    for (uint64_t i = 0; i < 100; i++)
+        histogram_record(&h, i / 4);
+    for (int percent = 1; percent <= 100; percent++)
+        ck_assert_int_eq((int)quantile(percent / 100.0), (percent - 1) / 4);
+}

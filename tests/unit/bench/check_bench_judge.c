@@ -69,6 +69,22 @@ TEST(the_seed_alone_decides_the_changes)
     ck_assert_uint_eq(sum, 6000);
 }
 
+TEST(a_gap_limits_the_turnover_and_keeps_the_rate)
+{
+    uint32_t turned_n = 0, planned_n = 0;
+
+    start(1, 0);
+    s.turnover_gap_ns = 6 * SECOND;
+    schedule_start(&s, 1, true);
+    for (struct change c; schedule_next(&s, 60 * SECOND, &c);) {
+        turned_n += c.kind <= CHANGE_LOSS;
+        planned_n += c.kind < CHANGES_PLANNED;
+    }
+    ck_assert_uint_eq(turned_n, 10);
+    ck_assert_uint_eq(planned_n, 6000);
+    stop();
+}
+
 static void change(enum change_kind kind, int64_t at_ns)
 {
     judge_change(&j, &(struct change){kind, PLACE, at_ns}, true);
