@@ -13,12 +13,14 @@ from pages import (
     blocks_of,
     configuration,
     guide,
-    is_shown_in,
     section,
     shell,
 )
 
 SMALLER_FLOOD = "--peers 1000 --duration 2s", "--peers 100 --warmup 100ms --duration 300ms"
+SMALLER_TUNE = ("--nodes 3000 --churn 20 --queries 200 --rate 5000",
+                "--nodes 20 --churn 0 --queries 20 --rounds 2 --warmup 0 --duration 200ms "
+                "--within 5s")
 SMALLER_REMOTE_LOAD = ("5000 --churn 25 --queries 200 --warmup 2s --duration 5s",
                        "20 --churn 5 --queries 20 --warmup 200ms --duration 1s")
 # What the README's text promises: three instances, a dashboard and a log.
@@ -102,11 +104,23 @@ class Pages(PageCase):
 
     def test_the_readme(self):
         text = (ROOT / "README.md").read_text()
-        output = self.check(text.replace("sleep 10", FLEET_WORKS).replace(*SMALLER_FLOOD))
+        self.assertIn(SMALLER_TUNE[0], text)
+        output = self.check(text.replace("sleep 10", FLEET_WORKS).replace(*SMALLER_FLOOD)
+                            .replace(*SMALLER_TUNE))
         self.assertRegex(output, r"rate/s +\d")
         self.assertIn("message\nnews\nhello", output)
-        for line in blocks_of(section(text, "Tune"))[0].shown:
-            self.assertIn(line.removesuffix("..."), output)
+
+    def test_the_tuning_guide_has_the_command_of_the_readme(self):
+        readme = blocks_of(section((ROOT / "README.md").read_text(), "Tune and benchmark"))[0]
+        self.assertIn(readme.commands.replace("build/", "").strip(),
+                      blocks_of(guide("tuning"))[0].commands)
+
+    def test_the_benchmarking_guide_compares_two_saved_results(self):
+        start = blocks_of(guide("benchmarking"))[0].commands.partition("hearsay-bench")[0]
+        text = section(guide("benchmarking"), "Keep and compare results")
+        self.check(ON_PATH + shell(start.replace("--nodes 5000", "--nodes 20 --no-lost-hosts"))
+                   + text.replace("--warmup 1s --duration 3s", "--warmup 0 --duration 200ms")
+                   + shell("redis-cli -p 7100 shutdown"))
 
     def test_the_trial_joins_real_redis_servers(self):
         command = re.search(rf"{JOIN_REDIS}.*", section(guide("join"), "Try it"))[0]
@@ -181,10 +195,7 @@ class Pages(PageCase):
         blocks = blocks_of(sizing("Your own load") + thousands_with_slots())[:-1]
         for block, output in zip(blocks, self.run_blocks(blocks)):
             for line in block.shown:
-                if "% of a core" in line:  # calibrated on this host
-                    self.assertTrue(is_shown_in(line, output), line)
-                else:
-                    self.assertIn(line, output.splitlines())
+                self.assertIn(line, output.splitlines())
             self.assertNotIn("Warning:", output)
 
     def test_the_sizing_table_is_what_explain_prints(self):
