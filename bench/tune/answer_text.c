@@ -116,8 +116,6 @@ static void print_finding(FILE *f, const struct tune *t, uint32_t ix)
     double gain = rival->cpu.median - m->cpu.median, spread = choice_spread(rival, m);
     enum finding finding = t->choice.findings[ix];
 
-    if (finding == FINDING_UNJUDGED)
-        return;
     fprintf(f, "%c uses %.2f %% of a core %s than %c, with a spread of %.2f", letter(ix),
             fabs(gain), gain >= 0 ? "less" : "more", letter(rival_ix), spread);
     if (finding == FINDING_RESCUES)
@@ -210,7 +208,7 @@ void answer_print(FILE *f, const struct tune *t)
                 "Warning: the machine was busy. Other processes used %.1f cores, and on average "
                 "%.2f threads\nof the member and this tool waited for a core.\n",
                 t->others_cores, t->waiting_threads);
-    if (t->variants_n > 1 && t->machine != MACHINE_STARVED)
+    if (t->variants_n > 1)
         fputs("\n", f);
     for (uint32_t i = 1; i < t->variants_n; i++)
         print_finding(f, t, i);

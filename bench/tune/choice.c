@@ -14,20 +14,24 @@ double choice_spread(const struct measured *without, const struct measured *with
     return fmax(spread_width(without->cpu), spread_width(with->cpu));
 }
 
-static enum finding judge_gain(const struct measured *without, const struct measured *with)
+static enum finding judge_gain(const struct measured *without, const struct measured *with,
+                               enum machine machine)
 {
-    double needed = fmax(GAIN_PERCENT_MIN, GAIN_SHARE_MIN * without->cpu.median);
+    double share = machine == MACHINE_STARVED ? STARVED_GAIN_SHARE_MIN : GAIN_SHARE_MIN;
+    double needed = fmax(GAIN_PERCENT_MIN, share * without->cpu.median);
     double gain = without->cpu.median - with->cpu.median;
 
     if (gain >= needed && gain > choice_spread(without, with))
         return FINDING_SAVES;
+    if (machine == MACHINE_STARVED)
+        return FINDING_UNCLEAR;
     return without->cpu.highest - with->cpu.lowest >= needed ? FINDING_UNCLEAR : FINDING_NO_GAIN;
 }
 
 static enum finding judge(const struct measured *rival, const struct measured *v, double within_us,
                           enum machine machine)
 {
-    enum finding gain = judge_gain(rival, v);
+    enum finding gain = judge_gain(rival, v, machine);
 
     if (v->wait_us >= within_us)
         return FINDING_WAITS;
@@ -53,7 +57,7 @@ static enum answer answer_of(const struct choice *c, const struct measured *vari
         return ANSWER_ADD;
     for (uint32_t i = 1; i < n; i++)
         is_doubtful |= c->findings[i] == FINDING_UNCLEAR || c->findings[i] == FINDING_TOO_SLOW;
-    if (is_doubtful && machine == MACHINE_BUSY)
+    if (machine == MACHINE_STARVED || (is_doubtful && machine == MACHINE_BUSY))
         return ANSWER_TOO_BUSY;
     return is_missed ? ANSWER_TOO_HIGH : ANSWER_KEEP;
 }
@@ -61,10 +65,8 @@ static enum answer answer_of(const struct choice *c, const struct measured *vari
 struct choice choice_make(const struct measured *variants, uint32_t n, double within_us,
                           enum machine machine)
 {
-    struct choice c = {.answer = ANSWER_TOO_BUSY};
+    struct choice c = {0};
 
-    if (machine == MACHINE_STARVED)
-        return c;
     for (uint32_t lines_n = 1; lines_n <= LINES_MAX; lines_n++) {
         uint32_t rival = c.chosen;
 

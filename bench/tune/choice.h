@@ -12,6 +12,8 @@ enum { VARIANTS_MAX = 4 };
 /* A smaller gain is not worth a line in the file. Both limits apply. */
 #define GAIN_PERCENT_MIN 1.0 /* of a core */
 #define GAIN_SHARE_MIN 0.1   /* of the CPU time without the flag */
+/* A starved member does more work at each wake-up, which distorts a smaller gain. */
+#define STARVED_GAIN_SHARE_MIN 0.5
 /* A member with fewer threads must still have room for a burst. */
 #define FEWER_THREADS_PERCENT_MAX 50.0
 
@@ -26,11 +28,11 @@ struct measured {
 enum machine {
     MACHINE_QUIET,
     MACHINE_BUSY,    /* it may explain a wide spread or a high latency, but no clear gain */
-    MACHINE_STARVED, /* no figure is valid */
+    MACHINE_STARVED, /* it distorts the CPU time too */
 };
 
 enum finding {
-    FINDING_UNJUDGED,
+    FINDING_UNJUDGED,  /* the file as it is */
     FINDING_SAVES,     /* CPU time, beyond the spread */
     FINDING_RESCUES,   /* it keeps the limit that the file misses */
     FINDING_SURPASSED, /* by another variant */

@@ -36,7 +36,7 @@ class Answers(TuneCase):
         self.addCleanup(os.sched_setaffinity, 0, cores)
         for _ in range(4):
             self.spawn("timeout", 200, "sh", "-c", "while :; do :; done", end=signal.SIGTERM)
-        run, text = self.answer("", *STREAM, "--rounds", 2, "--within", "1s")
+        run, text = self.answer("", *STREAM, "--rounds", 2, "--within", "20ms")
         self.assertEqual((run["answer"], run["lines"], run["provision"]["millicores"]),
                          ("too-busy", [], None), text)
         self.assertIn("Answer: this machine is too busy to tell", text)

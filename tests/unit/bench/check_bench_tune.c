@@ -30,6 +30,11 @@ static const struct {
      FINDING_SAVES,
      ANSWER_ADD,
      ANSWER_ADD},
+    {{0, {20, 19, 21}, FAST, 0, false},
+     {1, {11, 10, 12}, FAST, 0, false},
+     FINDING_SAVES,
+     ANSWER_ADD,
+     ANSWER_ADD},
     /* The gain is no larger than the spread of either side. */
     {{0, {20, 15, 25}, FAST, 0, false},
      {1, {10, 9, 11}, FAST, 0, false},
@@ -100,7 +105,8 @@ TEST(a_flag_needs_a_clear_gain_within_the_limit, .loops = ROWS(pairs))
     ck_assert_int_eq(quiet.answer, pairs[_i].quiet);
     ck_assert_uint_eq(quiet.chosen, quiet.answer == ANSWER_ADD);
     ck_assert_int_eq(choice_make(both, 2, WITHIN_US, MACHINE_BUSY).answer, pairs[_i].busy);
-    ck_assert(starved.answer == ANSWER_TOO_BUSY && starved.chosen == 0);
+    /* Only the first flag halves the CPU time, beyond the spread and within the limit. */
+    ck_assert_int_eq(starved.answer, _i == 0 ? ANSWER_ADD : ANSWER_TOO_BUSY);
 }
 
 static const struct {
