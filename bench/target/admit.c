@@ -185,7 +185,7 @@ int target_admit(struct target *t)
         status = check_info(t);
     if (status == 0 && t->is_hearsay)
         status = check_duties(t);
-    if (status == 0 && t->is_hearsay)
+    if (status == 0 && t->is_hearsay && t->o->tune == NULL) /* its targets have had no fleet */
         status = check_contacts(t);
     if (status == 0)
         status = load_key(t);
