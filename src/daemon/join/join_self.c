@@ -73,7 +73,7 @@ static void read_topo(struct join *j, const struct hs_topo *t)
         has_link_to_slots = has_link_to_slots || (n->link_to_ms != 0 && leads_to_slots);
         if ((n->flags & HS_NODE_SLAVE) != 0 || memcmp(&n->id, &j->chosen, HS_ID_LEN) == 0)
             j->self.is_settled = true;
-        if (!t->is_fleet || t->slots_assigned > 0) /* IDs distinguish only clusters with slots */
+        if (!t->is_fleet) /* IDs distinguish only clusters with slots */
             join_view_add(&j->self.view, n->id.hex);
         if (j->self.is_named)
             mark_named_members(j, t, n);

@@ -41,7 +41,7 @@ static void explain_fail(const struct question *q, struct hs_buffer *t)
     else if (node->has_left)
         hs_buffer_printf(t, "the member has left on purpose, which is not a failure. It stays "
                             "listed until it is reaped, and a restart joins it again");
-    else if (q->topo->is_fleet && q->topo->size == 0)
+    else if (q->topo->is_fleet)
         hs_buffer_printf(t, "FAIL stays until the member announces that it is alive. %s",
                          node->steady_ms != 0
                              ? "The member is unstable, and has failed again while held down"

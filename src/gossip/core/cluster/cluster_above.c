@@ -51,12 +51,6 @@ static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)
     return usual_ms;
 }
 
-static bool batches_news(const struct hs_core *c)
-{
-    (void)c;
-    return false;
-}
-
 static void own_changed(struct hs_core *c, bool awaits_save)
 {
     if (awaits_save)
@@ -89,7 +83,6 @@ const struct above cluster_above = {
     .margin_ms = core_lag_margin_ms,
     .batch_delay_ms = batch_delay_ms,
     .routine_max_ms = routine_max_ms,
-    .batches_news = batches_news,
     .own_changed = own_changed,
     .want_link = want_link,
     .mark_header = core_mark_header,

@@ -55,12 +55,6 @@ static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)
     return later(core_fleet_has_join_burst(c) ? usual_ms : 0, core_fleet_contended_pause_ms(c));
 }
 
-static bool batches_news(const struct hs_core *c)
-{
-    (void)c;
-    return true;
-}
-
 /* A fleet needs no tombstones, because every member reaps by itself. */
 static uint32_t put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
 {
@@ -98,7 +92,7 @@ const struct above fleet_above = {
     .margin_ms = core_fleet_margin_ms,
     .batch_delay_ms = batch_delay_ms,
     .routine_max_ms = routine_max_ms,
-    .batches_news = batches_news,
+    .batches_news = true,
     .own_changed = own_changed,
     .want_link = want_link,
     .mark_header = core_mark_header,

@@ -91,7 +91,7 @@ int64_t core_mesh_flush_at(const struct hs_core *c)
 hs_mono hs_core_news_at(const struct hs_core *c)
 {
     const struct flush_timer *p = &c->mesh.urgent;
-    bool waits = c->above->batches_news(c) || p->pause_ms >= TICK_MS;
+    bool waits = c->above->batches_news || p->pause_ms >= TICK_MS;
 
     return (hs_mono){waits && c->mesh.own_ask == 0 ? p->at : 0};
 }

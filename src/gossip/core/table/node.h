@@ -206,8 +206,7 @@ struct link {
     bool is_meshed : 1;          /* a mesh frame has arrived */
     bool was_greeted : 1; /* first mesh frame sent (outbound), or received from a non-member */
     bool joins_neighbours : 1;
-    bool is_fleet_link : 1; /* a header of the peer has had HS_FLEET_MEMBER */
-    bool is_admitted : 1;   /* the peer passed the check of core_admit() */
+    bool is_admitted : 1; /* the peer passed the check of core_admit() */
     char peer_ip[HS_IP_LEN];
 };
 

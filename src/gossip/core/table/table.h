@@ -18,7 +18,7 @@ struct above {
     int64_t (*batch_delay_ms)(const struct hs_core *c); /* extends the pause between flushes */
     /* The longest backoff of routine flushes. */
     int64_t (*routine_max_ms)(const struct hs_core *c, int64_t usual_ms);
-    bool (*batches_news)(const struct hs_core *c); /* see hs_core_news_at() */
+    bool batches_news; /* see hs_core_news_at() */
     /* This node's tags, services, keys or problems have changed. */
     void (*own_changed)(struct hs_core *c, bool awaits_save);
     void (*want_link)(struct hs_core *c, uint16_t ix, int64_t ms); /* to a living member */

@@ -181,8 +181,7 @@ void core_reschedule(struct hs_core *c, uint16_t ix)
     bool no_address = has_flag(c, ix, HS_NODE_NOADDR);
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
-    if (ix == SELF || is_indirect(c, ix) || is_join_attempt(c, ix) ||
-        (no_address && (down || h->ping_sent == 0))) {
+    if (ix == SELF || is_indirect(c, ix) || (no_address && (down || h->ping_sent == 0))) {
         core_wheel_remove(c, ix); /* nothing to do until the node is heard from */
         return;
     }

@@ -148,7 +148,7 @@ static bool invite_neighbours(struct hs_core *c, const char *const ips[ADDRESS_T
 
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         const struct neighbour *n = &c->mesh.neighbours[i];
-        if (n->node == SELF || !c->links[n->link.ix].is_fleet_link)
+        if (n->node == SELF)
             continue;
         fleet_request_tests(c, n->link, ips);
         has_requested = true;

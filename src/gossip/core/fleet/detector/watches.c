@@ -248,15 +248,11 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
         core_close_inbound(c, ix);
 }
 
-/* Nodes outside a fleet expect a connection from some member. Only an outbound link
- * corrects a guess of this node's address. */
+/* Only an outbound link corrects a guess of this node's address. */
 static bool needs_dial(const struct hs_core *c, uint16_t ix)
 {
-    const struct neighbour *n = core_neighbour_of(c, ix);
-
-    return n == NULL ||
-           (fleet_is_successor(c, ix) &&
-            (!c->links[n->link.ix].is_fleet_link || c->fleet.address.standing == ADDRESS_GUESSED));
+    return core_neighbour_of(c, ix) == NULL ||
+           (fleet_is_successor(c, ix) && c->fleet.address.standing == ADDRESS_GUESSED);
 }
 
 /* Two processes with one node ID displace each other's link. Each link must last until the records

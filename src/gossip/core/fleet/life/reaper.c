@@ -20,7 +20,7 @@ enum {
     SWEEP_REAPED_MAX = 100, /* per step; bounds its notes, and the cost of the next snapshot */
 };
 
-/* A node whose record did not fit is dropped too. */
+/* False for a placeholder. A node whose record did not fit is dropped too. */
 static bool is_reapable(const struct hs_core *c, uint16_t ix)
 {
     return c->mesh.entries[ix].key != 0;

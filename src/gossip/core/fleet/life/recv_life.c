@@ -78,8 +78,6 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     core_tree_read_header(c, link, frame);
     link->has_header = true;
     link->reads_mesh = true;
-    /* In 2.0.0, CLUSTER MEET and the test of a half-open link lack the mark. */
-    link->is_fleet_link |= (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
     read_addresses(c, link, sender, frame);
     if (m->type != HS_MSG_PONG)
         fleet_answer_hello(c, l, sender, m,
