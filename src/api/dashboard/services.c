@@ -76,6 +76,9 @@ static void put_instance(struct hs_buffer *out, const struct hs_topo *t,
     struct hs_description about;
     hs_catalog_describe(t, in->node, in->index, &about);
     put_definition(out, &about.definition);
+    if (n->zone != NULL && n->zone[0] != '\0')
+        hs_json_string(out, "zone", n->zone);
+    hs_json_int(out, "weight", hs_fields_number(about.definition.fields, "weight-passing=", 1));
     hs_json_string(out, "reason", hs_reason_name(hs_selection_reason(s, in)));
 }
 
