@@ -124,6 +124,8 @@ static void print_finding(FILE *f, const struct tune *t, uint32_t ix)
         fprintf(f, ", but %c is better", letter(t->choice.chosen));
     else if (finding == FINDING_NO_GAIN)
         fputs(": no gain that is worth a line", f);
+    else if (finding == FINDING_UNCLEAR && gain > spread && t->machine == MACHINE_STARVED)
+        fputs(", but the busy machine can explain that", f);
     else if (finding == FINDING_UNCLEAR)
         fputs(": no clear gain", f);
     else if (finding == FINDING_WAITS)

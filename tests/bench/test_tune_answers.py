@@ -1,5 +1,6 @@
 # test: group=alone jobs=nightly
 """What --tune answers for real loads, and on a machine that is busy or has no free port."""
+import math
 import os
 import signal
 import socket
@@ -18,8 +19,9 @@ class Answers(TuneCase):
         self.assertIn("stand for the busiest relay", text)
         chosen = next(v for v in run["variants"] if v["lines"] == run["lines"])
         self.assertEqual(chosen["target_flags"]["broadcast-linger"], "5")
-        self.assertGreaterEqual(run["provision"]["millicores"],
-                                10 * chosen["cpu_percent"]["highest"])
+        self.assertEqual(run["provision"]["millicores"],
+                         None if run["machine_state"] == "starved"
+                         else math.ceil(10 * chosen["cpu_percent"]["highest"]))
 
     def test_it_does_not_linger_within_two_milliseconds(self):
         run, text = self.answer("", *STREAM, "--rounds", 2, "--within", "2ms")
