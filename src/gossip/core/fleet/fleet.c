@@ -146,6 +146,13 @@ static bool is_last_member(const struct hs_core *c)
     return c->members.n == 1 + c->fleet.counts[MEMBER_LEFT];
 }
 
+/* A seed that has founded a fleet alone may only have failed to reach the real one. */
+static bool was_heard(const struct hs_core *c)
+{
+    return c->fleet.is_leave_confirmed && !hs_rights_of(c->fleet.standing).is_apart &&
+           (c->own.has_joined || !c->conf.has_seeds);
+}
+
 /* A stopping process keeps its member list, or local clients would see all members disappear. */
 static void finish_leave(struct hs_core *c)
 {
@@ -153,8 +160,7 @@ static void finish_leave(struct hs_core *c)
         return;
     c->fleet.is_leave_confirmed = c->mesh.confirmed_version >= c->mesh.entries[SELF].version ||
                                   (is_last_member(c) && fleet_awaited_n(c) == 0);
-    c->own.has_signed_off =
-        c->fleet.is_leave_confirmed && !hs_rights_of(c->fleet.standing).is_apart;
+    c->own.has_signed_off = was_heard(c);
     core_life_event(c, LIFE_RELEASED);
     core_note(c, HS_NOTE_LEFT, HS_NIL, c->own.grace_ms != 0 ? SELF : HS_NIL, c->own.grace_ms);
     core_act(c, HS_ACT_LEFT);
