@@ -135,7 +135,8 @@ class Bench:
             commands[f"days_from_{first}"] = (sim, "--many", str(days_n), "--seed-from", str(first),
                                               "--whole", "--jobs", "1")
         for name, command in commands.items():
-            self.tests.append(Test(f"sim_{name}", "sim", Path("tools/sim/lib"), "hearsay-sim", command))
+            self.tests.append(Test(f"sim_{name}", "sim", Path("tools/sim/lib"), "hearsay-sim",
+                                   command))
 
     def build(self, *targets: str) -> None:
         done = subprocess.run(["ninja", "-C", self.work, *targets], capture_output=True, text=True,

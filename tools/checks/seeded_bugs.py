@@ -3,8 +3,8 @@
 
 Each patch in tests/seeded-bugs breaks one promise. Its `run:` line has the options of hearsay-sim,
 and its `says:` line has the expected complaint. That run must pass without the patch, and fail with
-the patch in these words. Every checker in tools/sim/lib must report at least one patch. CI tries the
-patches that have the line `quick: yes`.
+the patch in these words. Every checker in tools/sim/lib must report at least one patch. CI tries
+the patches that have the line `quick: yes`.
 
 The patches named guard-* seed bugs into the guard. Their `run:` line gives the seed at which the
 guard's model test starts to look for the bug. That seed only saves time: if a change has shifted
