@@ -42,7 +42,8 @@ verb_observe() {
 # The versions of the npm packages run on Node.js 20.
 verb_clients() {
     local dir=build/clients
-    need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" php-cli php-redis python3-redis ruby-redis
+    need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" php-cli php-predis php-redis python3-redis \
+        ruby-actioncable ruby-redis
     verb_build
     npm_install $dir tests/clients/{package.json,clients.js,asks.js}
     HS_NODE_MODULES=$ROOT/$dir tests/clients/node_clients.py
