@@ -78,6 +78,8 @@ enum hs_events_kind {
     HS_EVENTS_MONITOR_FOREIGN_OVER,
     HS_EVENTS_MONITOR_RECREATED,
     HS_EVENTS_JOIN_REFUSED,
+    HS_EVENTS_PROBLEM, /* emitted by the register of problems, as is the next */
+    HS_EVENTS_PROBLEM_OVER,
     HS_EVENTS_MISSED, /* emitted by the owner */
     HS_EVENTS_LOST,   /* not journalled: generated for a reader that fell behind */
 #define CONDITION(problem, ...) HS_EVENTS_##problem, HS_EVENTS_##problem##_OVER,

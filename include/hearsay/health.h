@@ -15,7 +15,6 @@
 #include "hearsay/conf.h"
 #include "hearsay/monitored.h"
 #include "hearsay/problems.h"
-#include "hearsay/retry.h"
 #include "hearsay/self_report.h"
 #include "hearsay/topo.h"
 
@@ -54,12 +53,14 @@ struct hs_health_guards {
     uint32_t peers_n, failovers_n;
 };
 
-/* The saturated threads. A percentage is 0 for a thread that is not saturated. */
-struct hs_health_threads {
-    uint32_t owner_percent;
-    uint32_t reactors_n, saturated_n, busiest, busiest_percent;
-    uint32_t running_percent; /* of one core, for the whole process */
-    bool is_inline;
+enum { HS_HEALTH_TEXT_LEN = 448 };
+
+/* A problem that some thread has found, and that needs no rule. */
+struct hs_sighting {
+    enum hs_health_code code;
+    int error;          /* the errno that causes it, or 0 */
+    const char *remedy; /* static; NULL for the remedy of `error`, or else of the code */
+    char evidence[HS_HEALTH_TEXT_LEN];
 };
 
 struct hs_health_facts {
@@ -76,20 +77,14 @@ struct hs_health_facts {
     const char *join_error;     /* why the last `join` attempt failed; NULL or "" for none */
     const char *inbound_remedy; /* for a known reason why no peer can connect; or NULL */
     uint16_t other_port; /* this node's port, if that is not 6379 but a seed's port is; or 0 */
-    const char *reload_error, *restart_for; /* see struct hs_status_reload; NULL or "" for none */
     const char *ignored_join, *ignored_key; /* see struct hs_conf; NULL or "" for none */
-    struct hs_retry_failure failures[HS_RETRY_SERIES_MAX];
-    uint32_t failures_n;
+    const struct hs_sighting *sightings;
+    uint32_t sightings_n;
     const struct hs_health_crash *crashes;
     uint32_t crashes_n;
-    struct hs_health_threads threads;
-    uint64_t refused_clients_n;          /* for lack of room, in the last review period */
-    bool has_refused_script;             /* lately */
     const struct hs_topo_node *excluded; /* a member that is up, but outside bus-allow; or NULL */
-    int dial_error;         /* an errno if this member cannot connect to others; else 0 */
-    const char *throttling; /* by a CPU limit; NULL or "" for none */
-    const char *file_loss;  /* a deleted state file that cannot be written; NULL or "" for none */
-    int log_error;          /* the errno of the last write to the log, or 0 */
+    const char *file_loss; /* a deleted state file that cannot be written; NULL or "" for none */
+    int log_error;         /* the errno of the last write to the log, or 0 */
     uint64_t log_lost_n;
     bool has_certificate, has_unfit_certificate;
     bool has_waiting_certificate;     /* a reload has found one that is not valid now */
@@ -154,7 +149,6 @@ struct hs_health_node {
 enum {
     HS_HEALTH_ALIKE_MAX = 8,
     HS_HEALTH_PROBLEMS_MAX = 96,
-    HS_HEALTH_TEXT_LEN = 448,
     HS_HEALTH_REMEDY_LEN = 384,
     HS_HEALTH_ADDRESS_LEN = HS_IP_LEN + 8,
 };
@@ -178,30 +172,38 @@ struct hs_health_report {
     uint32_t tolerated_max; /* fleet-tolerate-failed as a number of members; 0 outside a fleet */
     uint32_t counts[HS_HEALTH_CODES];
     struct hs_fleet_census census;
-    struct hs_health_node *nodes; /* one for each node of the topology */
+    struct hs_health_node *nodes; /* one for each node of the topology; NULL in a brief report */
     uint32_t problems_n;
     struct hs_health_problem problems[HS_HEALTH_PROBLEMS_MAX]; /* in the order of their codes */
 };
 
-/* `nodes` has room for every node of the topology, and becomes out->nodes. */
+/* `nodes` has room for every node of the topology, and becomes out->nodes. For a fleet without
+ * slots, NULL gives a brief report: it visits only the notable members (topo.h), and has the same
+ * verdict and summary, but no census and no problem that needs a survey. */
 void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *nodes,
                       struct hs_health_report *out);
 
 /* Assesses a single node, such as another guard, without the guard's facts about servers. */
 struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix);
 
+/* A node's entry in any report. */
+static inline struct hs_health_node hs_health_entry(const struct hs_health_facts *f,
+                                                    const struct hs_health_report *r, uint32_t ix)
+{
+    return r->nodes != NULL ? r->nodes[ix] : hs_health_node(f, ix);
+}
+
 /* ---- a fleet member's own problems (self_report.h) ---- */
 
 /* Like hs_health_assess(), but applies only the rules that can find such a problem, and gives no
- * verdict. `nodes` must be zeroed. */
+ * verdict. `nodes` must be zeroed, or NULL in a fleet. */
 void hs_health_assess_own(const struct hs_health_facts *f, struct hs_health_node *nodes,
                           struct hs_health_report *out);
 
 /* Starts zeroed, apart from `turn`. */
 struct hs_health_announced {
     uint16_t turn; /* random; this member's place among members that change together */
-    bool is_announced[HS_HEALTH_CODES];
-    int64_t differs_since[HS_HEALTH_CODES]; /* mono ms; 0 while the announcement is true */
+    struct hs_problem_clock clocks[HS_HEALTH_CODES]; /* a shown problem is in the record */
 };
 
 /* Call every 10 s. */

@@ -6,6 +6,9 @@
 #ifndef HEARSAY_PROBLEMS_H
 #define HEARSAY_PROBLEMS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 /* Severities, named for their consequence. The worst comes first. */
 enum hs_health_severity {
     HS_HEALTH_OUTAGE,      /* clients fail, or this node cannot tell whether they do */
@@ -30,6 +33,30 @@ const char *hs_health_own_summary(enum hs_health_code c);
 enum hs_health_severity hs_health_severity(enum hs_health_code c);
 const char *hs_health_severity_name(enum hs_health_severity s);
 
+/* HS_HEALTH_CODES for none. */
+enum hs_health_code hs_health_hidden_by(enum hs_health_code c);
+bool hs_health_needs_survey(enum hs_health_code c);
+/* Whether the problem is a condition, which has events with its own name. */
+bool hs_health_is_condition(enum hs_health_code c);
+
+/* ---- whether a problem has lasted ---- */
+
+struct hs_problem_delays {
+    int64_t shows_ms, clears_ms;
+};
+
+struct hs_problem_delays hs_problem_delays(enum hs_health_code c, int64_t node_timeout_ms);
+
+/* Starts zeroed. The times are monotonic ms: of the problem's first and last sighting. */
+struct hs_problem_clock {
+    int64_t from_ms, seen_ms;
+    bool is_seen, is_shown;
+};
+
+/* Takes the result of one look at the problem. Returns whether is_shown has changed. */
+bool hs_problem_step(struct hs_problem_clock *c, bool is_seen, int64_t now_ms,
+                     struct hs_problem_delays delays);
+
 /* ---- conditions: the problems that the event thread tracks over time ---- */
 
 enum hs_condition_kind {
@@ -46,11 +73,10 @@ enum hs_cause {
 };
 
 enum hs_condition_trait {
-    HS_TRAIT_URGENT = 1,   /* its events run the notification script */
-    HS_TRAIT_SUBJECT = 2,  /* the problem belongs to the condition's node */
-    HS_TRAIT_ZONAL = 4,    /* it concerns all members that share the links into that node's zone */
-    HS_TRAIT_EXACT = 8,    /* it rests on no late message, and so ends as soon as it is not found */
-    HS_TRAIT_UNLOGGED = 16 /* the module that has found it writes the log line */
+    HS_TRAIT_URGENT = 1,  /* its events run the notification script */
+    HS_TRAIT_SUBJECT = 2, /* the problem belongs to the condition's node */
+    HS_TRAIT_ZONAL = 4,   /* it concerns all members that share the links into that node's zone */
+    HS_TRAIT_UNLOGGED = 8 /* the module that has found it writes the log line */
 };
 
 struct hs_condition_row {

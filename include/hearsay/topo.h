@@ -5,6 +5,8 @@
  * Threads: a topology is immutable while it is shared, so any number of threads may read it.
  * Memory:  hs_topo_create() allocates a single block, which includes the strings. A topology
  *          owns its catalog, and keeps its listings.
+ *
+ * Length: the fields of one struct, and of its nodes.
  */
 #ifndef HEARSAY_TOPO_H
 #define HEARSAY_TOPO_H
@@ -193,6 +195,25 @@ struct hs_topo_seeds {
     bool is_only_seed;             /* the last round found no seed to wait for */
 };
 
+/* Most members of a fleet are plain: up, in service, and without a link to the local node. No rule
+ * has anything to say about one of them. Outside a fleet, no member is plain. */
+enum hs_node_kind {
+    HS_KIND_VACANT,
+    HS_KIND_HANDSHAKE,
+    HS_KIND_LEFT,
+    HS_KIND_PLAIN,
+    HS_KIND_NOTABLE,
+    HS_KINDS,
+};
+
+/* Lets the functions below answer without a visit to every node. Only index.c reads it. */
+struct hs_topo_index {
+    uint64_t serial; /* the index is valid only while this is its topology's serial, and not 0 */
+    uint64_t hash, *hashes;
+    uint8_t *kinds, *id_tags; /* a tag is one byte of the ID's hash */
+    uint32_t n, counts[HS_KINDS];
+};
+
 struct hs_topo {
     uint64_t version;           /* hs_core_version() */
     struct hs_topo_node *nodes; /* nodes[0] is the local node, unless is_monitored */
@@ -270,6 +291,7 @@ struct hs_topo {
     bool is_patch;
     uint16_t *changed;
     uint32_t changed_n;
+    struct hs_topo_index index;
 };
 
 /* The indexes at which two topologies may have different nodes. */
@@ -362,7 +384,24 @@ enum hs_one_way hs_topo_one_way(const struct hs_topo_node *n, int64_t now_ms, in
 /* How long a frame counts as recent: the node timeout, but at least the peers' send interval. */
 int64_t hs_topo_recent_ms(int64_t timeout_ms);
 
-/* The index of a node, or HS_TOPO_NONE. Linear. */
+/* Brings the index of a fleet's snapshot up to date, at a cost that depends on what has changed.
+ * `seen` is the snapshot before it, or NULL. Without an index, the next functions are linear. */
+void hs_topo_update_index(struct hs_topo *t, const struct hs_topo *seen);
+bool hs_topo_has_index(const struct hs_topo *t);
+uint32_t hs_topo_count(const struct hs_topo *t, enum hs_node_kind kind);
+/* The first notable node from ix on, or t->nodes_n. */
+uint32_t hs_topo_next_notable(const struct hs_topo *t, uint32_t ix);
+#define HS_EACH_NOTABLE(t, ix) \
+    for (uint32_t ix = hs_topo_next_notable(t, 0); (ix) < (t)->nodes_n; \
+         (ix) = hs_topo_next_notable(t, (ix) + 1))
+
+/* All nodes but the handshakes. */
+static inline uint32_t hs_topo_known(const struct hs_topo *t)
+{
+    return t->nodes_n - hs_topo_count(t, HS_KIND_HANDSHAKE);
+}
+
+/* The position of a node, or HS_TOPO_NONE. */
 uint16_t hs_topo_find(const struct hs_topo *t, const struct hs_node_id *id);
 
 /* The kind of failure domain. */

@@ -91,6 +91,8 @@ class OtherMembers(Hosts):
         with full.client() as holder:
             holder.call("CONFIG", "SET", "maxclients", 1)
             self.wait(is_reported, 60)
+            self.assertIn("+problem code=clients-refused severity=advice",
+                          holder.call("HEARSAY", "EVENTS", "LAST", 4096))
 
 
 if __name__ == "__main__":

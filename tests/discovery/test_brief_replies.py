@@ -22,7 +22,7 @@ ROW_BYTES = 150
 
 
 class Relay(socketserver.BaseRequestHandler):
-    """Counts the bytes of the replies. It can garble each selection, which the node refuses."""
+    """Counts the bytes of the replies. It can remove each selection, so that all is listed."""
 
     def handle(self):
         with socket.create_connection((self.server.target, PORT)) as node:
@@ -34,8 +34,8 @@ class Relay(socketserver.BaseRequestHandler):
                 if source is node:
                     self.server.bytes_n += len(data)
                     self.request.sendall(data)
-                elif self.server.garbles:
-                    node.sendall(data.replace(b"BRIEF", b"xxxxx").replace(b"OTHERK", b"xxxxxx"))
+                elif self.server.wants_all and re.search(b"BRIEF|OTHERKEYS", data):
+                    node.sendall(b"\r\n".join([b"*2", *data.split(b"\r\n")[1:5], b""]))
                 else:
                     node.sendall(data)
 
@@ -57,8 +57,8 @@ class BriefReplies(DiscoveryCase):
     def keyed(self, i, names="a"):
         return self.member(i, "--cluster-key-file", self.key_file(names))
 
-    def outcome(self, words, garbles):
-        self.relay.garbles, self.relay.bytes_n = garbles, 0
+    def outcome(self, words, wants_all):
+        self.relay.wants_all, self.relay.bytes_n = wants_all, 0
         done = ctl(types.SimpleNamespace(address="127.0.0.1", port=self.relay.server_address[1]),
                    *words.split())
         return done.returncode, re.sub(r"[\d.]+ (ms|s)\b *", "", done.stdout), done.stderr

@@ -19,7 +19,8 @@ def problems(root):
     source = "include/hearsay/problems.def"
     text = (root / source).read_text()
     string = r'((?:\s*"[^"]*")+)'
-    entries = re.findall(rf"^PROBLEM\(\w+,{string}, (\w+),{string},{string},{string}\)", text, re.M)
+    entries = re.findall(rf"^PROBLEM\(\w+,{string}, (\w+),{string},{string},{string}[,)]",
+                         text, re.M)
     if len(entries) != text.count("\nPROBLEM("):
         raise ValueError(f"{source}: cannot parse every entry")
     rows = collections.defaultdict(list)

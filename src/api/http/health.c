@@ -23,16 +23,6 @@ bool http_is_healthy(const struct hs_status_report *h, char *why, size_t n)
     return true;
 }
 
-/* A handshake is a dial of an address, which may be the address of a known node. */
-static uint32_t count_known(const struct hs_topo *t)
-{
-    uint32_t n = 0;
-
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
-    return n;
-}
-
 bool http_is_ready(const struct hs_status_report *h, char *why, size_t n)
 {
     const struct hs_health_report *r = &h->report;
@@ -45,7 +35,7 @@ bool http_is_ready(const struct hs_status_report *h, char *why, size_t n)
         return false;
     }
     if (r->verdict == HS_HEALTH_HEALTHY)
-        snprintf(why, n, "ok, %u nodes known", count_known(h->facts.topo));
+        snprintf(why, n, "ok, %u nodes known", hs_topo_known(t));
     else if (r->verdict == HS_HEALTH_DEGRADED)
         snprintf(why, n, "ok, but degraded: %s", r->summary);
     else if (r->verdict == HS_HEALTH_DOWN)

@@ -154,10 +154,17 @@ static enum MHD_Result answer_verdict(struct hs_http *m, struct MHD_Connection *
                                                     size_t))
 {
     char why[HS_HEALTH_TEXT_LEN + 64];
-    if (!metrics_begin(&m->conf, &m->now))
+    const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
+    bool needs_members = judge == http_is_ready || !view->topo->is_fleet;
+    struct hs_status_report *h = needs_members
+                                     ? hs_status_begin_verdict(m->conf.status, view, m->conf.reader)
+                                     : hs_status_begin_own(m->conf.status, view, m->conf.reader);
+    bool has_memory = h != NULL, good = has_memory && judge(h, why, sizeof(why));
+    if (has_memory)
+        hs_status_end(h);
+    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
+    if (!has_memory)
         return MHD_NO;
-    bool good = judge(m->now.health, why, sizeof(why));
-    metrics_end(&m->conf, &m->now);
     return http_answer_text(c, good ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, why, NULL, NULL);
 }
 

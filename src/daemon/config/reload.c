@@ -80,7 +80,15 @@ struct hs_status_reload daemon_reload(struct daemon *d)
     DAEMON_EACH_PLUGIN (p)
         if (p->reload_secrets != NULL)
             p->reload_secrets(&d->server, &outcome);
-    hs_status_set_reload(d->status, &outcome);
+    hs_problem_observe(d->status,
+                       (struct hs_observation){.code = HS_HEALTH_RELOAD_FAILED,
+                                               .is_seen = outcome.error[0] != '\0'},
+                       "the last reload failed: %s", outcome.error);
+    hs_problem_observe(d->status,
+                       (struct hs_observation){.code = HS_HEALTH_RESTART_NEEDED,
+                                               .is_seen = outcome.restart_for[0] != '\0'},
+                       "the last reload could not apply these changed directives: %s",
+                       outcome.restart_for);
     if (d->metrics != NULL && has_new_keys)
         hs_http_renew(d->metrics);
     return outcome;

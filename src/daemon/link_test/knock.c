@@ -129,7 +129,11 @@ int64_t daemon_knock_review(struct daemon *d)
     k->failures_n = error == 0 ? 0 : (uint32_t)hs_min(k->failures_n + 1, KNOCK_FAILURES_MAX);
     bool has_verdict = k->failures_n == KNOCK_FAILURES_MAX;
 
-    hs_status_set_dial_error(d->status, has_verdict ? error : 0);
+    hs_problem_observe(d->status,
+                       (struct hs_observation){
+                           .code = HS_HEALTH_DIALS_FAIL, .is_seen = has_verdict, .error = error},
+                       "this node cannot open connections to members that are up: %s",
+                       strerror(error));
     k->due_ms = error == 0 ? k->round_ms : now_ms + (has_verdict ? RETRY_MS : 0);
     return k->due_ms;
 }

@@ -16,7 +16,6 @@ struct daemon_loads {
 };
 
 struct self_report {
-    struct hs_health_announced announced;
     char texts[2][HS_SELF_REPORT_SIZE]; /* lent to the owner thread */
     uint32_t orders_n;
 };

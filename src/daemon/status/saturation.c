@@ -4,10 +4,19 @@
 
 #include "hearsay/thread_load.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
-enum { SATURATED_PERCENT = 90, COUNTERS_MAX = 128 };
+enum { SATURATED_PERCENT = 90, STARVED_PERCENT = 20, COUNTERS_MAX = 128 };
+
+/* A percentage is 0 for a thread that is not saturated. */
+struct threads {
+    uint32_t owner_percent;
+    uint32_t reactors_n, saturated_n, busiest, busiest_percent;
+    uint32_t running_percent; /* of one core, for the whole process */
+    bool is_inline;
+};
 
 /* Returns 0 unless the thread is saturated. Updates *last_ns. */
 static uint32_t saturation(int64_t *last_ns, int64_t busy_ns, int64_t interval_ns)
@@ -38,15 +47,52 @@ static void review_clients(struct daemon *d)
     while (i < n && strcmp(names[i], "clients_refused") != 0)
         i++;
     HS_ASSERT(i < n);
-    hs_status_set_refused_clients(d->status, values[i] - d->loads.refused_clients_n);
+    uint64_t refused_n = values[i] - d->loads.refused_clients_n;
+
+    hs_problem_observe(
+        d->status,
+        (struct hs_observation){.code = HS_HEALTH_CLIENTS_REFUSED, .is_seen = refused_n > 0},
+        "this node has just refused %" PRIu64 " client%s, because it has too many", refused_n,
+        refused_n == 1 ? "" : "s");
     d->loads.refused_clients_n = values[i];
+}
+
+/* NULL for the problem's own remedy. */
+static const char *remedy_for_reactors(const struct threads *t)
+{
+    if (t->is_inline)
+        return "Set 'inline-reactor no', and give the node a free core for each thread";
+    if (t->saturated_n * 2 <= t->reactors_n)
+        return "Spread the load over more connections, because one reactor serves each connection";
+    return NULL;
+}
+
+static void observe_threads(struct hs_status *s, const struct threads *t)
+{
+    bool is_starved =
+        (t->saturated_n > 0 || t->owner_percent > 0) && t->running_percent < STARVED_PERCENT;
+
+    hs_problem_observe(
+        s, (struct hs_observation){.code = HS_HEALTH_CPU_STARVED, .is_seen = is_starved},
+        "this node has been ready to run almost all the time, but has got only %u %% of a core",
+        t->running_percent);
+    hs_problem_observe(s,
+                       (struct hs_observation){.code = HS_HEALTH_REACTOR_SATURATED,
+                                               .is_seen = t->saturated_n > 0,
+                                               .remedy = remedy_for_reactors(t)},
+                       "reactor-%u is busy for %u %% of the time (saturated reactors: %u of %u)",
+                       t->busiest, t->busiest_percent, t->saturated_n, t->reactors_n);
+    hs_problem_observe(
+        s,
+        (struct hs_observation){.code = HS_HEALTH_OWNER_SATURATED, .is_seen = t->owner_percent > 0},
+        "the owner thread is busy for %u %% of the time", t->owner_percent);
 }
 
 void daemon_saturation_review(struct daemon *d)
 {
     struct hs_reactor_load loads[HS_REACTORS_MAX];
-    struct hs_health_threads found = {.reactors_n = hs_net_loads(d->net, loads),
-                                      .is_inline = d->conf.inline_reactor};
+    struct threads found = {.reactors_n = hs_net_loads(d->net, loads),
+                            .is_inline = d->conf.inline_reactor};
     struct daemon_loads *last = &d->loads;
     int64_t interval_ns = hs_max(hs_clock_ns() - last->read_ns, 1);
 
@@ -61,6 +107,6 @@ void daemon_saturation_review(struct daemon *d)
             found.busiest_percent = percent;
         }
     }
-    hs_status_set_threads(d->status, &found);
+    observe_threads(d->status, &found);
     review_clients(d);
 }

@@ -9,8 +9,8 @@ void daemon_self_report_begin(struct daemon *d)
 
     if (!hs_conf_is_fleet(&d->conf))
         return;
-    s->announced.turn = (uint16_t)hs_hash(d->boot->nodes[0].id.hex, HS_ID_LEN);
-    hs_health_self_report(&s->announced, hs_build_version, d->conf.node_timeout_ms, s->texts[0]);
+    hs_health_self_report(&(struct hs_health_announced){0}, hs_build_version,
+                          d->conf.node_timeout_ms, s->texts[0]);
     d->boot->nodes[0].self_report = s->texts[0];
 }
 
@@ -32,19 +32,10 @@ void daemon_self_report_review(struct daemon *d)
 {
     uint32_t reader = daemon_reader(d, READER_MAIN);
     char text[HS_SELF_REPORT_SIZE];
-
-    if (!hs_conf_is_fleet(&d->conf))
-        return;
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    struct hs_status_report *h = hs_status_begin_own(d->status, view, reader);
 
-    if (h != NULL) {
-        hs_health_announce(&d->self_report.announced, &h->report, view->topo->nodes_n,
-                           hs_clock().mono);
-        hs_status_end(h);
-    }
-    hs_health_self_report(&d->self_report.announced, hs_build_version, view->conf.node_timeout_ms,
-                          text);
+    hs_status_review(d->status, view, reader, hs_build_version, text);
     hs_snapshot_end(d->snapshot, reader);
-    order(d, text);
+    if (hs_conf_is_fleet(&d->conf))
+        order(d, text);
 }

@@ -24,7 +24,7 @@ void daemon_status_review(struct daemon *d, enum status_phase phase)
     if (!daemon_has_systemd(&d->conf))
         return;
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    struct hs_status_report *h = hs_status_begin(d->status, view, reader);
+    struct hs_status_report *h = hs_status_begin_verdict(d->status, view, reader);
 
     if (h != NULL && h->report.counts[HS_HEALTH_OWNER_STALLED] > 0) {
         /* In a large cluster, a snapshot gets old while no client requests a new one. */

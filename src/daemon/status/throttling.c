@@ -19,6 +19,9 @@ int64_t daemon_throttling_review(struct daemon *d)
                  limit.millicores, t->percent, limit.group);
     if (t->percent != 0 && !was_throttled)
         hs_log(HS_LOG_WARNING, "Failures are detected later, because %s.", text);
-    hs_status_set_throttling(d->status, text);
+    hs_problem_observe(
+        d->status,
+        (struct hs_observation){.code = HS_HEALTH_CPU_THROTTLED, .is_seen = t->percent != 0}, "%s",
+        text);
     return t->read_at + HS_CPU_LOOK_MS;
 }

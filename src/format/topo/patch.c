@@ -71,6 +71,7 @@ static void copy_totals(struct hs_topo *to, const struct hs_topo *from)
     to->strings_max = own.strings_max;
     to->changed = own.changed;
     to->changed_n = 0;
+    to->index = own.index;
     to->is_patch = false;
     to->kept_vars = NULL;
     to->catalog = NULL;

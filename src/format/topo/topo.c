@@ -23,7 +23,9 @@ struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t s
     size_t migrating_off = nodes_off + aligned((size_t)nodes_max * sizeof(struct hs_topo_node));
     size_t importing_off = migrating_off + open_size;
     size_t changed_off = importing_off + open_size;
-    size_t strings_off = changed_off + aligned((size_t)nodes_max * sizeof(uint16_t));
+    size_t hashes_off = changed_off + aligned((size_t)nodes_max * sizeof(uint16_t));
+    size_t kinds_off = hashes_off + aligned((size_t)nodes_max * sizeof(uint64_t));
+    size_t strings_off = kinds_off + aligned(2 * (size_t)nodes_max);
     char *block = hs_reserve(strings_off + strings_max);
     if (block == NULL)
         return NULL;
@@ -35,6 +37,9 @@ struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t s
     t->importing = (struct hs_topo_open *)(void *)(block + importing_off);
     t->open_max = open_max;
     t->changed = (uint16_t *)(void *)(block + changed_off);
+    t->index.hashes = (uint64_t *)(void *)(block + hashes_off);
+    t->index.kinds = (uint8_t *)block + kinds_off;
+    t->index.id_tags = t->index.kinds + nodes_max;
     t->strings = block + strings_off;
     t->strings_max = strings_max;
     memset(t->owner, 0xff, sizeof(t->owner)); /* every entry HS_TOPO_NONE */
@@ -63,14 +68,6 @@ const char *hs_topo_string(struct hs_topo *t, const char *text)
     memcpy(copy, text, size);
     t->strings_n += (uint32_t)size;
     return copy;
-}
-
-uint16_t hs_topo_find(const struct hs_topo *t, const struct hs_node_id *id)
-{
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        if (memcmp(&t->nodes[i].id, id, sizeof(*id)) == 0)
-            return (uint16_t)i;
-    return HS_TOPO_NONE;
 }
 
 uint32_t hs_topo_links(const struct hs_topo *t)

@@ -100,5 +100,8 @@ struct hs_published *owner_view_renew(struct hs_owner *o)
         p != NULL && hs_topo_builder_fill(o->builder, o->now, &settings, o->seen, &p->topo);
     o->counters[HS_OWNER_DEFINITIONS_REFUSED] = hs_fetcher_refused(o->fetcher);
     o->counters[HS_OWNER_NO_MEMORY] += !is_filled;
-    return is_filled ? p : NULL;
+    if (!is_filled)
+        return NULL;
+    hs_topo_update_index(p->topo, o->seen);
+    return p;
 }

@@ -105,14 +105,14 @@ struct finding {
     struct hs_condition facts;               /* without the IDs of the next two */
     const struct hs_topo_node *node, *other; /* each may be NULL */
     uint64_t key;                            /* distinguishes the conditions of one kind */
-    int64_t lasting_ms;                      /* the condition begins after this time */
+    bool is_certain;                         /* it begins at once, whatever its `shows_after` */
 };
 
 struct tracked {
     struct hs_condition facts;
     uint64_t key;
-    bool has_begun, is_found; /* is_found: in this look */
-    int64_t from_ms, seen_ms; /* mono */
+    bool is_found; /* in this look */
+    struct hs_problem_clock clock;
     struct line line;
     char log_values[EVENTS_LOG_FIELDS][HS_ID_LEN + 24];
 };
@@ -238,7 +238,7 @@ void timeline_look(struct hs_events *w, const struct look *k);
 
 /* conditions/ */
 void events_found(struct hs_events *w, const struct look *k, const struct finding *found);
-/* Ends what was not found in this look, nor for hold_ms. */
+/* Ends what was not found in this look, nor for its `clears_after`. */
 void events_settle(struct hs_events *w, const struct look *k);
 void events_check(struct hs_events *w, const struct look *k);
 /* owner_checks.c */

@@ -5,6 +5,7 @@
  */
 #include "events_int.h"
 
+#include "hearsay/buffer.h"
 #include "hearsay/tags.h"
 
 #include <inttypes.h>
@@ -26,10 +27,18 @@ _Static_assert(256 + VALUE_MAX + 3 * HS_TAGS_BYTES_MAX + (sizeof(" tag.=") - 1 -
                    HS_EVENTS_TEXT_MAX,
                "no tag is left out; the first byte of a key is never escaped");
 
-static void append(struct line *l, const char *p, size_t n)
+/* The rest of the line's memory. */
+static struct hs_buffer begin_pair(struct line *l)
 {
-    memcpy(l->text + l->n, p, n);
-    l->n += n;
+    struct hs_buffer pair = hs_buffer_fixed(l->text + l->n, sizeof(l->text) - l->n);
+    hs_buffer_puts(&pair, l->n > 0 ? " " : "");
+    return pair;
+}
+
+static void end_pair(struct line *l, const struct hs_buffer *pair)
+{
+    l->n += pair->failed ? 0 : pair->n;
+    l->text[l->n] = '\0';
 }
 
 /* Without snprintf(): one look may tell of thousands of links, on the core that answers them. */
@@ -37,15 +46,12 @@ void line_text(struct line *l, const char *key, const char *value)
 {
     HS_ASSERT(events_has_field(l->kind, key));
     char safe[VALUE_MAX];
-    size_t blank_len = l->n > 0 ? 1 : 0, key_len = strlen(key);
-    size_t safe_len = hs_percent_encode(value[0] != '\0' ? value : "-", safe, sizeof(safe));
-    if (blank_len + key_len + 1 + safe_len >= sizeof(l->text) - l->n)
-        return;
-    append(l, " ", blank_len);
-    append(l, key, key_len);
-    append(l, "=", 1);
-    append(l, safe, safe_len);
-    l->text[l->n] = '\0';
+    struct hs_buffer pair = begin_pair(l);
+    hs_buffer_puts(&pair, key);
+    hs_buffer_puts(&pair, "=");
+    hs_buffer_put(&pair, safe,
+                  hs_percent_encode(value[0] != '\0' ? value : "-", safe, sizeof(safe)));
+    end_pair(l, &pair);
 }
 
 void line_tags(struct line *l, const char *tags)
@@ -53,13 +59,13 @@ void line_tags(struct line *l, const char *tags)
     char value[HS_TAGS_SIZE], safe[3 * HS_TAGS_BYTES_MAX];
     HS_ASSERT(events_has_field(l->kind, "tag.KEY"));
     for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
-        size_t room = sizeof(l->text) - l->n;
+        struct hs_buffer pair = begin_pair(l);
         snprintf(value, sizeof(value), "%.*s", (int)tag.value_n, tag.value);
         hs_percent_encode(value, safe, sizeof(safe));
-        size_t n = (size_t)snprintf(l->text + l->n, room, " tag.%.*s=%s", (int)tag.key_n, tag.key,
-                                    strcmp(safe, "-") == 0 ? "%2D" : safe);
-        HS_ASSERT(n < room);
-        l->n += n;
+        hs_buffer_printf(&pair, "tag.%.*s=%s", (int)tag.key_n, tag.key,
+                         strcmp(safe, "-") == 0 ? "%2D" : safe);
+        HS_ASSERT(!pair.failed);
+        end_pair(l, &pair);
     }
 }
 

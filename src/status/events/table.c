@@ -76,7 +76,7 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                               "exited, and silence if it is only unreachable."},
     [HS_EVENTS_GUARD_EMPTY] =
         {"+guard-empty", ABOUT "known_ms", true,
-         "A crashed master restarted without its data, which a replica still has."},
+         "A crashed master has restarted, and may lack data that a replica has."},
     [HS_EVENTS_GUARD_TOLD] =
         {"+guard-told", ABOUT STEPS "how", true,
          "This guard ordered a failover. 'how' is force (CLUSTER FAILOVER FORCE), fail (a FAIL "
@@ -141,6 +141,12 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_JOIN_REFUSED] =
         {"+join-refused", "address node other_address other reason", true,
          "A `join` address was not used, because it belongs to a different cluster."},
+    [HS_EVENTS_PROBLEM] =
+        {"+problem", "code severity", false,
+         "A problem of this node's own process or host has lasted for two reviews, which are 10 s "
+         "apart. A problem with an event of its own name has only that event."},
+    [HS_EVENTS_PROBLEM_OVER] = {"-problem", "code severity lasted_ms", false,
+                                "The problem has been absent in four reviews."},
     [HS_EVENTS_MISSED] = {"+missed", "node n", true,
                           "This node's subscribers will never get n messages that were published "
                           "on 'node'; '-' means that the publisher is unknown. n is 0 if they "

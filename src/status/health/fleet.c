@@ -174,7 +174,7 @@ void health_put_drains(const struct assessment *a, struct hs_buffer *out)
 {
     struct hs_census_group drained = {0};
 
-    for (uint32_t ix = 0; a->report->census.drained_n > 0 && ix < a->topo->nodes_n; ix++)
+    HS_EACH_NOTABLE (a->topo, ix)
         if (a->topo->nodes[ix].is_drained && hs_self_report_counts(&a->topo->nodes[ix]))
             health_group_add(&drained, ix);
     if (drained.members_n == 0)

@@ -10,7 +10,7 @@ static enum hs_health_scope scope_of(const struct hs_health_facts *f)
     if (f->host_summary != NULL && !t->is_monitored)
         return HS_HEALTH_HOST;
     bool is_membership =
-        (t->is_fleet || (health_members(t) > 1 && !f->expects_slots)) && hs_topo_is_membership(t);
+        (t->is_fleet || (hs_topo_known(t) > 1 && !f->expects_slots)) && hs_topo_is_membership(t);
     return is_membership ? HS_HEALTH_MEMBERSHIP : HS_HEALTH_SLOTS;
 }
 
@@ -156,9 +156,8 @@ static void summarise_slots(const struct assessment *a, char *text, size_t n)
 static void summarise_members(const struct assessment *a, uint32_t down_n, char *text, size_t n)
 {
     uint32_t unstable_n = 0;
-    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
-        unstable_n +=
-            a->report->nodes[ix].state == HS_HEALTH_NODE_PFAIL && a->topo->nodes[ix].is_unstable;
+    HS_EACH_NOTABLE (a->topo, ix)
+        unstable_n += a->topo->nodes[ix].is_unstable && health_state(a, ix) == HS_HEALTH_NODE_PFAIL;
     int used = snprintf(text, n, "%u member%s %s", down_n, down_n == 1 ? " is" : "s are",
                         unstable_n == down_n ? "unstable"
                         : unstable_n > 0     ? "down, unreachable or unstable"
@@ -171,7 +170,7 @@ static void summarise_members(const struct assessment *a, uint32_t down_n, char 
 static void summarise_fleet(const struct hs_topo *t, char *text, size_t n)
 {
     uint32_t restarting_n = 0;
-    for (uint32_t ix = 0; ix < t->nodes_n; ix++)
+    HS_EACH_NOTABLE (t, ix)
         restarting_n += t->nodes[ix].is_restarting;
     if (restarting_n == 0)
         snprintf(text, n, "all members of the fleet are up");
@@ -230,6 +229,7 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     out->nodes = nodes;
     out->scope = scope_of(f);
     out->is_stale = health_is_stale(f);
+    HS_ASSERT(nodes != NULL || (f->topo->is_fleet && out->scope == HS_HEALTH_MEMBERSHIP));
     if (f->monitor != NULL)
         judge_monitor(&a);
     health_judge_host(&a);
@@ -242,7 +242,9 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
         judge_slots(&a);
     for (const struct hs_health_extension *x = f->extensions; x != NULL; x = x->next)
         x->judge(x, f, out);
-    health_judge_fleet(&a); /* after all of this node's own problems */
+    health_hide(out);
+    if (!health_is_brief(&a))
+        health_judge_fleet(&a); /* after all of this node's own problems */
     if (out->scope == HS_HEALTH_SLOTS)
         out->slots_unavailable = HS_SLOTS - (f->topo->ok && !out->is_stale ? out->slots_served : 0);
     out->verdict = verdict_of(out);
@@ -261,4 +263,5 @@ void hs_health_assess_own(const struct hs_health_facts *f, struct hs_health_node
     health_judge_own_standing(&a);
     for (const struct hs_health_extension *x = f->extensions; x != NULL; x = x->next)
         x->judge(x, f, out);
+    health_hide(out);
 }

@@ -24,16 +24,25 @@ static inline const char *health_plural(uint64_t n)
     return n == 1 ? "" : "s";
 }
 
-static inline uint32_t health_members(const struct hs_topo *t)
+static inline bool health_is_brief(const struct assessment *a)
 {
-    uint32_t n = 0;
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
-    return n;
+    return a->report->nodes == NULL;
+}
+
+static inline enum hs_health_state health_state(const struct assessment *a, uint32_t ix)
+{
+    return hs_health_entry(a->facts, a->report, ix).state;
 }
 
 #define health_add(a, ...) hs_health_add((a)->facts, (a)->report, __VA_ARGS__)
 #define health_add_cause(a, ...) hs_health_add_cause((a)->facts, (a)->report, __VA_ARGS__)
+
+/* problems.c */
+/* Whether a further problem would get an entry. Otherwise the report only counts it. */
+bool health_would_list(const struct assessment *a, enum hs_health_code code,
+                       const struct hs_topo_node *subject);
+/* Removes the problems that another problem of the report hides. */
+void health_hide(struct hs_health_report *r);
 
 /* fleet.c. A group names its first members, and counts all. */
 void health_group_add(struct hs_census_group *g, uint32_t ix);

@@ -7,7 +7,6 @@
 enum {
     OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
     DISK_HANGS_MS = 30000,
-    STARVED_PERCENT = 20,
     CERTIFICATE_WARNING_S = 7 * 86400, /* as for the event +certificate-ends */
 };
 
@@ -45,24 +44,12 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_SAVE_HANGS, NULL,
                    "a save of %s has been blocked for %" PRId64 " ms", f->save_file,
                    f->save_waits_ms);
-    for (uint32_t i = 0; i < f->failures_n; i++)
-        health_add_cause(a, HS_HEALTH_CALL_FAILS, NULL, remedy_for_error(f->failures[i].error),
-                         "this node cannot %s: %s", f->failures[i].task,
-                         strerror(f->failures[i].error));
-    if (f->refused_clients_n > 0)
-        health_add(a, HS_HEALTH_CLIENTS_REFUSED, NULL,
-                   "this node has just refused %" PRIu64 " client%s, because it has too many",
-                   f->refused_clients_n, health_plural(f->refused_clients_n));
-    if (f->has_refused_script)
-        health_add(
-            a, HS_HEALTH_SCRIPTS_REFUSED, NULL,
-            "this member has lately refused EVAL, EVALSHA or FCALL, which published nothing");
-    if (f->dial_error != 0)
-        health_add_cause(a, HS_HEALTH_DIALS_FAIL, NULL, remedy_for_error(f->dial_error),
-                         "this node cannot open connections to members that are up: %s",
-                         strerror(f->dial_error));
-    if (f->throttling != NULL && f->throttling[0] != '\0')
-        health_add(a, HS_HEALTH_CPU_THROTTLED, NULL, "%s", f->throttling);
+    for (uint32_t i = 0; i < f->sightings_n; i++) {
+        const struct hs_sighting *s = &f->sightings[i];
+        health_add_cause(a, s->code, NULL,
+                         s->remedy != NULL ? s->remedy : remedy_for_error(s->error), "%s",
+                         s->evidence);
+    }
     if (f->save_error != NULL && f->guards == NULL) /* a guard has its own rule */
         health_add_cause(a, HS_HEALTH_SAVE_FAILS, NULL, "",
                          a->topo->is_fleet
@@ -100,9 +87,9 @@ static void judge_causes(struct assessment *a)
     const struct hs_health_facts *f = a->facts;
     if (!a->topo->is_fleet)
         return;
-    bool is_at_limit = lacks_descriptors(f->save_errno) || lacks_descriptors(f->dial_error);
-    for (uint32_t i = 0; i < f->failures_n; i++)
-        is_at_limit = is_at_limit || lacks_descriptors(f->failures[i].error);
+    bool is_at_limit = lacks_descriptors(f->save_errno);
+    for (uint32_t i = 0; i < f->sightings_n; i++)
+        is_at_limit = is_at_limit || lacks_descriptors(f->sightings[i].error);
     if (is_full(f->save_errno) || is_full(f->log_error))
         health_add(a, HS_HEALTH_DISK_FULL, NULL, "a disk or a quota of this member is full");
     if (f->save_errno == EROFS || f->save_errno == EACCES || f->save_errno == EPERM)
@@ -140,50 +127,10 @@ static void judge_certificate(struct assessment *a)
                    (left_s + 3599) / 3600);
 }
 
-static const char *remedy_for_reactors(const struct hs_health_threads *t)
-{
-    if (t->is_inline)
-        return "Set 'inline-reactor no', and give the node a free core for each thread";
-    if (t->saturated_n * 2 <= t->reactors_n)
-        return "Spread the load over more connections, because one reactor serves each connection";
-    return hs_health_remedy(HS_HEALTH_REACTOR_SATURATED);
-}
-
-static void judge_threads(struct assessment *a)
-{
-    const struct hs_health_threads *t = &a->facts->threads;
-    if ((t->saturated_n > 0 || t->owner_percent > 0) && t->running_percent < STARVED_PERCENT) {
-        health_add(a, HS_HEALTH_CPU_STARVED, NULL,
-                   "this node has been ready to run almost all the time, but has got only %u %% "
-                   "of a core",
-                   t->running_percent);
-        return;
-    }
-    if (t->saturated_n > 0)
-        health_add_cause(a, HS_HEALTH_REACTOR_SATURATED, NULL, remedy_for_reactors(t),
-                         "reactor-%u is busy for %u %% of the time (saturated reactors: %u of %u)",
-                         t->busiest, t->busiest_percent, t->saturated_n, t->reactors_n);
-    if (t->owner_percent > 0)
-        health_add(a, HS_HEALTH_OWNER_SATURATED, NULL,
-                   "the owner thread is busy for %u %% of the time", t->owner_percent);
-}
-
-static void judge_reload(struct assessment *a)
-{
-    const struct hs_health_facts *f = a->facts;
-    if (f->reload_error != NULL && f->reload_error[0] != '\0')
-        health_add(a, HS_HEALTH_RELOAD_FAILED, NULL, "the last reload failed: %s", f->reload_error);
-    if (f->restart_for != NULL && f->restart_for[0] != '\0')
-        health_add(a, HS_HEALTH_RESTART_NEEDED, NULL,
-                   "the last reload could not apply these changed directives: %s", f->restart_for);
-}
-
 void health_judge_host(struct assessment *a)
 {
     judge_process(a);
     judge_causes(a);
     judge_certificate_start(a);
     judge_certificate(a);
-    judge_threads(a);
-    judge_reload(a);
 }

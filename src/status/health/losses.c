@@ -9,13 +9,12 @@ void health_judge_losses(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
     struct hs_health_report *r = a->report;
-    uint32_t ok_n = 0, failed_n = 0, suspected_n = 0;
+    uint32_t failed_n = 0, suspected_n = 0;
     if (!t->is_fleet || a->facts->tolerate_failed.n == 0)
         return;
-    for (uint32_t ix = 0; ix < t->nodes_n; ix++) {
+    uint32_t ok_n = hs_topo_count(t, HS_KIND_PLAIN);
+    HS_EACH_NOTABLE (t, ix) {
         enum hs_health_state state = hs_health_node(a->facts, ix).state;
-        if ((t->nodes[ix].flags & HS_NODE_HANDSHAKE) != 0 || state == HS_HEALTH_NODE_LEFT)
-            continue;
         if (state == HS_HEALTH_NODE_OK)
             ok_n++;
         else if (state == HS_HEALTH_NODE_FAIL)
@@ -33,12 +32,6 @@ void health_judge_losses(struct assessment *a)
 /* A zone with fewer lost members says no more than their own problems. */
 enum { ZONE_LOSSES_MIN = 3 };
 
-static bool is_lost(const struct assessment *a, uint32_t ix)
-{
-    enum hs_health_state state = a->report->nodes[ix].state;
-    return state != HS_HEALTH_NODE_OK && state != HS_HEALTH_NODE_LEFT;
-}
-
 static const char *zone_of(const struct hs_topo_node *n)
 {
     return n->zone != NULL && !n->has_left && (n->flags & HS_NODE_HANDSHAKE) == 0 ? n->zone : "";
@@ -51,19 +44,23 @@ void health_put_lost_zone(const struct assessment *a, struct hs_buffer *out)
     const char *zone = "";
     uint32_t lead_n = 0, all_lost_n = 0, lost_n = 0, members_n = 0;
 
-    for (uint32_t ix = 0; ix < t->nodes_n; ix++) {
-        if (!is_lost(a, ix) || zone_of(&t->nodes[ix])[0] == '\0')
+    HS_EACH_NOTABLE (t, ix) {
+        if (zone_of(&t->nodes[ix])[0] == '\0' || health_state(a, ix) == HS_HEALTH_NODE_OK)
             continue;
         zone = lead_n == 0 ? t->nodes[ix].zone : zone;
         lead_n = strcmp(t->nodes[ix].zone, zone) == 0 ? lead_n + 1 : lead_n - 1;
         all_lost_n++;
     }
-    for (uint32_t ix = 0; all_lost_n >= ZONE_LOSSES_MIN && ix < t->nodes_n; ix++) {
-        bool is_inside = strcmp(zone_of(&t->nodes[ix]), zone) == 0;
-        members_n += is_inside;
-        lost_n += is_inside && is_lost(a, ix);
-    }
-    if (lost_n >= ZONE_LOSSES_MIN && 2 * lost_n > members_n && 2 * lost_n > all_lost_n)
+    if (all_lost_n < ZONE_LOSSES_MIN)
+        return;
+    HS_EACH_NOTABLE (t, ix)
+        lost_n +=
+            strcmp(zone_of(&t->nodes[ix]), zone) == 0 && health_state(a, ix) != HS_HEALTH_NODE_OK;
+    if (lost_n < ZONE_LOSSES_MIN || 2 * lost_n <= all_lost_n)
+        return;
+    for (uint32_t ix = 0; ix < t->nodes_n && members_n < 2 * lost_n; ix++)
+        members_n += strcmp(zone_of(&t->nodes[ix]), zone) == 0;
+    if (members_n < 2 * lost_n)
         hs_buffer_printf(out, "; the zone %.64s has lost %u of its %u members", zone, lost_n,
                          members_n);
 }

@@ -62,8 +62,8 @@ static void judge_address(struct assessment *a)
     if (t->address_test == HS_TEST_PENDING)
         return;
     if (t->address_test == HS_TEST_UNHEARD) {
-        remedy = "Upgrade the other members, or choose an address with 'bind'";
-        why = "no linked member can test addresses";
+        remedy = "Check the links to the other members, or choose an address with 'bind'";
+        why = "no linked member has agreed to test it";
     }
     if (strcmp(t->unproven_ip, t->local_ip) == 0)
         health_add_cause(a, HS_HEALTH_ADDRESS_UNPROVEN, NULL, remedy,
@@ -122,7 +122,7 @@ static void judge_contact(struct assessment *a)
             a, HS_HEALTH_PROCESS_PAUSES, NULL,
             "this process has paused for about the node timeout or longer, twice within %d minutes",
             TROUBLES_MS / 60000);
-    else if (is_recent(t, t->troubles_since_ms) && t->nodes_n >= TROUBLES_MEMBERS_MIN)
+    if (is_recent(t, t->troubles_since_ms) && t->nodes_n >= TROUBLES_MEMBERS_MIN)
         health_add(a, HS_HEALTH_CONTACT_FLAPS, NULL,
                    "this member has lost contact with its neighbours %d times within %d minutes",
                    HS_TOPO_TROUBLES, TROUBLES_MS / 60000);
@@ -135,9 +135,9 @@ static void judge_contact(struct assessment *a)
 /* A member has no link while all its peers restart. */
 static bool awaits_peer(const struct hs_topo *t)
 {
-    for (uint32_t ix = 1; ix < t->nodes_n && !t->is_rejoining; ix++)
-        if (t->nodes[ix].is_restarting)
-            return true;
+    HS_EACH_NOTABLE (t, ix)
+        if (ix > 0 && t->nodes[ix].is_restarting)
+            return !t->is_rejoining;
     return false;
 }
 
@@ -157,11 +157,12 @@ void health_judge_membership(struct assessment *a)
         return;
     judge_address(a);
     judge_contact(a);
-    judge_zones(a);
+    if (!health_is_brief(a))
+        judge_zones(a);
     judge_clock(a);
-    const struct hs_topo_node *unlisting = find_unlisting_member(t);
+    const struct hs_topo_node *unlisting = t->is_fleet ? NULL : find_unlisting_member(t);
     bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING && !awaits_peer(t)
-                                : health_members(t) == 1 && !t->ok;
+                                : hs_topo_known(t) == 1 && !t->ok;
     if (t->is_fleet && t->nodes[0].has_left)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, "Restart the node to join again",
                          "this node has left its fleet");
@@ -179,7 +180,7 @@ void health_judge_membership(struct assessment *a)
     else if (t->standing == HS_OWN_UNJOINED)
         health_add_cause(a, HS_HEALTH_NOT_JOINED, NULL, remedy_for_joining(a, ""),
                          "this node has reached no other member of its fleet since its start");
-    else if (unlisting != NULL && a->facts->guards == NULL && !t->is_fleet)
+    else if (unlisting != NULL && a->facts->guards == NULL)
         health_add_cause(
             a, HS_HEALTH_NOT_JOINED, NULL,
             a->facts->inbound_remedy != NULL

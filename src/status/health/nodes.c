@@ -70,9 +70,9 @@ static const char *label_of(const struct assessment *a, const struct hs_topo_nod
     return out;
 }
 
-static void describe_down(const struct assessment *a, uint32_t ix, char *out, size_t n)
+static void describe_down(const struct assessment *a, uint32_t ix, const struct hs_health_node *h,
+                          char *out, size_t n)
 {
-    const struct hs_health_node *h = &a->report->nodes[ix];
     const struct hs_topo_node *node = &a->topo->nodes[ix];
     const char *text = "does not answer this guard: it is down, stalled or unreachable";
     if (h->crash != NULL && h->crash->proof == HS_HEALTH_GIVEN_UP)
@@ -119,13 +119,16 @@ static bool is_tolerated(const struct assessment *a, uint32_t ix)
     return a->tolerates_losses;
 }
 
-static void add_down(struct assessment *a, uint32_t ix)
+static void add_down(struct assessment *a, uint32_t ix, const struct hs_health_node *h)
 {
     const struct hs_topo_node *n = &a->topo->nodes[ix];
-    const struct hs_health_node *h = &a->report->nodes[ix];
     char text[HS_HEALTH_TEXT_LEN / 2];
     enum hs_health_code code = is_tolerated(a, ix) ? HS_HEALTH_TOLERATED : HS_HEALTH_NODE_DOWN;
-    describe_down(a, ix, text, sizeof(text));
+    if (n->slots_n == 0 && !health_would_list(a, code, n)) { /* thousands may be down */
+        a->report->counts[code]++;
+        return;
+    }
+    describe_down(a, ix, h, text, sizeof(text));
     if (n->is_unstable)
         health_add_cause(
             a, code, n, "Check the load and the network of its host",
@@ -151,17 +154,13 @@ static void add_throttled(struct assessment *a, const struct hs_topo_node *n)
 
 static void judge_node(struct assessment *a, uint32_t ix)
 {
-    struct hs_health_node *h = &a->report->nodes[ix];
-    *h = hs_health_node(a->facts, ix);
-    if ((a->topo->nodes[ix].flags & HS_NODE_HANDSHAKE) != 0 || a->report->scope == HS_HEALTH_HOST)
-        return;
     for (const struct hs_health_extension *x = a->facts->extensions; x != NULL; x = x->next)
         if (x->judge_node != NULL)
             x->judge_node(x, a->facts, a->report, ix);
-    if (h->state > HS_HEALTH_NODE_REFUSING && h->state != HS_HEALTH_NODE_UNKNOWN &&
-        h->state != HS_HEALTH_NODE_LEFT)
-        add_down(a, ix);
-    else if (a->topo->nodes[ix].is_throttled && h->state != HS_HEALTH_NODE_LEFT)
+    struct hs_health_node h = hs_health_entry(a->facts, a->report, ix);
+    if (h.state > HS_HEALTH_NODE_REFUSING && h.state != HS_HEALTH_NODE_UNKNOWN)
+        add_down(a, ix, &h);
+    else if (a->topo->nodes[ix].is_throttled)
         add_throttled(a, &a->topo->nodes[ix]);
 }
 
@@ -176,9 +175,12 @@ static void judge_replica(struct assessment *a, uint32_t ix)
 
 void health_judge_nodes(struct assessment *a)
 {
-    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
-        judge_node(a, ix);
-    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
+    for (uint32_t ix = 0; !health_is_brief(a) && ix < a->topo->nodes_n; ix++)
+        a->report->nodes[ix] = hs_health_node(a->facts, ix);
+    HS_EACH_NOTABLE (a->topo, ix)
+        if (a->report->scope != HS_HEALTH_HOST)
+            judge_node(a, ix);
+    for (uint32_t ix = 0; !health_is_brief(a) && ix < a->topo->nodes_n; ix++)
         if (a->topo->nodes[ix].master < a->topo->nodes_n)
             judge_replica(a, ix);
 }

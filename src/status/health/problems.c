@@ -24,12 +24,43 @@ static void write_remedy(struct hs_health_problem *p, const char *text)
     snprintf(p->remedy + n, sizeof(p->remedy) - n, "%s", text);
 }
 
+static bool would_list(const struct hs_health_facts *f, const struct hs_health_report *r,
+                       enum hs_health_code code, const struct hs_topo_node *subject)
+{
+    bool is_focus = subject != NULL && subject == f->focus;
+    return r->counts[code] < HS_HEALTH_ALIKE_MAX || is_focus || is_always_listed(code);
+}
+
+bool health_would_list(const struct assessment *a, enum hs_health_code code,
+                       const struct hs_topo_node *subject)
+{
+    return would_list(a->facts, a->report, code, subject);
+}
+
+static bool is_hidden(const struct hs_health_report *r, enum hs_health_code code)
+{
+    enum hs_health_code other = hs_health_hidden_by(code);
+    return other != HS_HEALTH_CODES && r->counts[other] > 0;
+}
+
+void health_hide(struct hs_health_report *r)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < r->problems_n; i++)
+        if (is_hidden(r, r->problems[i].code))
+            r->counts[r->problems[i].code] = 0;
+        else
+            memmove(&r->problems[n++], &r->problems[i], sizeof(r->problems[0]));
+    r->problems_n = n;
+}
+
 void hs_health_add_cause(const struct hs_health_facts *f, struct hs_health_report *r,
                          enum hs_health_code code, const struct hs_topo_node *subject,
                          const char *remedy, const char *fmt, ...)
 {
-    bool is_focus = subject != NULL && subject == f->focus;
-    if (r->counts[code]++ >= HS_HEALTH_ALIKE_MAX && !is_focus && !is_always_listed(code))
+    bool is_listed = would_list(f, r, code, subject);
+    r->counts[code]++;
+    if (!is_listed)
         return;
     uint32_t at = r->problems_n;
     while (at > 0 && r->problems[at - 1].code > code)

@@ -35,6 +35,24 @@ static void judge_instances(struct assessment *a, const struct hs_catalog_servic
                      members.members_n, s->instances.n, text);
 }
 
+/* A brief report stops at the last service that it lists. */
+static void judge_catalog(struct assessment *a, const struct hs_catalog *c)
+{
+    uint32_t down_n = c->services_n - c->served_n,
+             *counted = &a->report->counts[HS_HEALTH_SERVICE_DOWN];
+
+    for (uint32_t i = 0; i < c->services_n; i++) {
+        const struct hs_catalog_service *s = c->services[i];
+        if (health_is_brief(a) && *counted >= hs_min(down_n, HS_HEALTH_ALIKE_MAX))
+            break;
+        if (down_n > 0 && hs_catalog_passing(s) == 0)
+            add_service_down(a, s);
+        else if (!health_is_brief(a) && s->ready_n < s->instances.n)
+            judge_instances(a, s);
+    }
+    *counted = down_n;
+}
+
 void health_judge_services(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
@@ -57,13 +75,8 @@ void health_judge_services(struct assessment *a)
             "this node is cut off from most members, and keeps %u silent member%s in service "
             "until service-hold-time ends",
             t->kept_n, health_plural(t->kept_n));
-    uint32_t n;
-    const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
-    for (uint32_t i = 0; t->has_list && i < n; i++)
-        if (t->catalog->served_n < n && hs_catalog_passing(all[i]) == 0)
-            add_service_down(a, all[i]);
-        else if (all[i]->ready_n < all[i]->instances.n)
-            judge_instances(a, all[i]);
+    if (t->has_list && t->catalog != NULL)
+        judge_catalog(a, t->catalog);
     for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)
         health_add_cause(
             a, HS_HEALTH_SERVICE_DOWN, NULL,

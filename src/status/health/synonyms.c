@@ -5,7 +5,7 @@ void health_judge_synonyms(struct assessment *a)
 {
     const struct hs_health_facts *f = a->facts;
 
-    if (f->ignored_join != NULL && f->ignored_join[0] != '\0' && health_members(a->topo) == 1)
+    if (f->ignored_join != NULL && f->ignored_join[0] != '\0' && hs_topo_known(a->topo) == 1)
         health_add_cause(
             a, HS_HEALTH_SETTING_IGNORED, NULL,
             "Replace that setting with 'join HOST:PORT', and restart the node",

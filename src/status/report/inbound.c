@@ -42,11 +42,11 @@ static bool blames_bind(const struct hs_status_conf *conf, struct hs_status_repo
                  own);
         return true;
     }
-    const struct hs_topo_node *peer = t->nodes + 1;
-    while (peer < t->nodes + t->nodes_n && peer->link_to_ms == 0)
-        peer++;
-    if (peer >= t->nodes + t->nodes_n || !hs_wire_ip_valid(peer->ip) ||
-        listens(conf, peer->ip, false))
+    uint32_t ix = hs_topo_next_notable(t, 1);
+    while (ix < t->nodes_n && t->nodes[ix].link_to_ms == 0)
+        ix = hs_topo_next_notable(t, ix + 1);
+    const struct hs_topo_node *peer = &t->nodes[ix];
+    if (ix >= t->nodes_n || !hs_wire_ip_valid(peer->ip) || listens(conf, peer->ip, false))
         return false;
     snprintf(h->inbound_remedy, sizeof(h->inbound_remedy),
              "This node listens on no IPv%d address that %s can reach: add one to 'bind'",

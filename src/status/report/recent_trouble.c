@@ -43,7 +43,7 @@ static void judge_returns(const struct trouble *t, const struct hs_health_facts 
             end++;
         uint16_t ix =
             end - first >= RETURNS_MIN ? hs_topo_find(f->topo, &t->returns[first]) : HS_TOPO_NONE;
-        if (ix == HS_TOPO_NONE || r->nodes[ix].state != HS_HEALTH_NODE_OK)
+        if (ix == HS_TOPO_NONE || hs_health_entry(f, r, ix).state != HS_HEALTH_NODE_OK)
             continue;
         const struct hs_topo_node *n = &f->topo->nodes[ix];
         hs_health_add(f, r, HS_HEALTH_FLAPPING, n,
@@ -57,10 +57,12 @@ static void judge_links(const struct hs_health_facts *f, struct hs_health_report
     uint32_t peers_n = 0, distant_n = 0, lossy_n = 0;
     uint64_t repeats_n = 0;
 
-    for (uint32_t ix = 1; ix < f->topo->nodes_n && peers_n < PEERS_MAX; ix++) {
+    HS_EACH_NOTABLE (f->topo, ix) {
         const struct hs_topo_node *n = &f->topo->nodes[ix];
-        if ((n->link_to_ms == 0 && n->link_from_ms == 0) ||
-            r->nodes[ix].state > HS_HEALTH_NODE_PFAIL)
+        if (peers_n == PEERS_MAX)
+            break;
+        if (ix == 0 || (n->link_to_ms == 0 && n->link_from_ms == 0) ||
+            hs_health_entry(f, r, ix).state > HS_HEALTH_NODE_PFAIL)
             continue;
         struct hs_link_facts link = hs_links_read(f->links, n);
         peers_n++;

@@ -3,14 +3,6 @@
 
 #include "hearsay/tls.h"
 
-#include <stdio.h>
-
-struct hs_status {
-    struct hs_status_conf conf;
-    struct hs_lock *lock; /* of `reported` */
-    struct hs_status_reported reported;
-};
-
 static hs_status_gather *sources[HS_STATUS_SOURCES_MAX];
 static uint32_t sources_n;
 
@@ -22,7 +14,7 @@ void hs_status_add_source(hs_status_gather *source)
 
 struct hs_status *hs_status_create(const struct hs_status_conf *conf)
 {
-    struct hs_status *s = hs_alloc(sizeof(*s));
+    struct hs_status *s = hs_reserve(sizeof(*s));
     if (s == NULL)
         return NULL;
     s->conf = *conf;
@@ -58,7 +50,6 @@ static void add_process(struct hs_status_report *h, const struct hs_published *o
     f->silent_ms = now_ms - own->published_ms;
     f->save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0;
     f->save_file = c->cluster_config_file;
-    f->excluded = report_excluded_member(own);
     f->save_errno = own->save_errno;
     f->save_error = own->save_error[0] != '\0' ? own->save_error : NULL;
 }
@@ -73,27 +64,14 @@ static void add_certificate(struct hs_health_facts *f, struct hs_tls_dates dates
     f->certificate_left_s = dates.end_s - now_s;
 }
 
-enum { SCRIPT_MS = 600000 }; /* as in the problem scripts-refused */
-
-static void add_reported(struct hs_status *s, struct hs_status_report *h)
+static bool is_large_fleet(const struct hs_topo *t)
 {
-    hs_lock_take(s->lock);
-    h->reported = s->reported;
-    hs_lock_release(s->lock);
-    h->facts.join_error = h->reported.join_error;
-    h->facts.throttling = h->reported.throttling;
-    h->facts.threads = h->reported.threads;
-    h->facts.refused_clients_n = h->reported.refused_clients_n;
-    h->facts.has_refused_script =
-        h->reported.script_ms != 0 && hs_clock().mono.ms - h->reported.script_ms < SCRIPT_MS;
-    h->facts.dial_error = h->reported.dial_error;
-    h->facts.reload_error = h->reported.reload.error;
-    h->facts.restart_for = h->reported.reload.restart_for;
+    return t->nodes_n > HS_STATUS_SMALL_NODES && hs_topo_has_index(t);
 }
 
 /* Returns a report that is yet to be assessed. */
 static struct hs_status_report *gather(struct hs_status *s, const struct hs_published *own,
-                                       uint32_t reader)
+                                       uint32_t reader, bool is_whole)
 {
     const struct hs_status_conf *conf = &s->conf;
     struct hs_status_report *h = hs_alloc(sizeof(*h));
@@ -107,8 +85,7 @@ static struct hs_status_report *gather(struct hs_status *s, const struct hs_publ
     h->facts.links = h->cluster == own ? conf->links : NULL;
     has_memory = has_memory && report_gather_conditions(conf->events, &h->facts) &&
                  report_gather_trouble(conf->events, &h->facts);
-    add_reported(s, h);
-    h->facts.failures_n = hs_retry_lasting(h->facts.failures);
+    register_read(s, h);
     h->facts.inbound_remedy = report_inbound_remedy(conf, h) ? h->inbound_remedy : NULL;
     h->facts.log_error = hs_log_error();
     h->facts.log_lost_n = hs_log_lost();
@@ -116,30 +93,70 @@ static struct hs_status_report *gather(struct hs_status *s, const struct hs_publ
     h->facts.file_loss = h->file_loss;
     if (conf->tls != NULL)
         add_certificate(&h->facts, hs_tls_active_dates(conf->tls));
-    h->report.nodes = hs_alloc((h->facts.topo->nodes_n + 1) * sizeof(*h->report.nodes));
-    if (h->report.nodes == NULL || !has_memory) {
-        hs_status_end(h);
-        return NULL;
+    if (is_whole || !is_large_fleet(h->facts.topo)) {
+        h->facts.excluded = report_excluded_member(own);
+        h->report.nodes = hs_alloc((h->facts.topo->nodes_n + 1) * sizeof(*h->report.nodes));
+        has_memory = has_memory && h->report.nodes != NULL;
     }
-    return h;
+    if (has_memory)
+        return h;
+    hs_status_end(h);
+    return NULL;
 }
 
 struct hs_status_report *hs_status_begin(struct hs_status *s, const struct hs_published *own,
                                          uint32_t reader)
 {
-    struct hs_status_report *h = gather(s, own, reader);
+    struct hs_status_report *h = gather(s, own, reader, true);
+    if (h == NULL)
+        return NULL;
+    hs_health_assess(&h->facts, h->report.nodes, &h->report);
+    if (is_large_fleet(h->facts.topo))
+        survey_keep(s, h);
+    return h;
+}
+
+struct hs_status_report *hs_status_begin_verdict(struct hs_status *s,
+                                                 const struct hs_published *own, uint32_t reader)
+{
+    struct hs_status_report *h = gather(s, own, reader, false);
     if (h != NULL)
         hs_health_assess(&h->facts, h->report.nodes, &h->report);
+    return h;
+}
+
+struct hs_status_report *hs_status_begin_brief(struct hs_status *s, const struct hs_published *own,
+                                               uint32_t reader)
+{
+    if (!survey_is_fresh(s))
+        return hs_status_begin(s, own, reader);
+    struct hs_status_report *h = hs_status_begin_verdict(s, own, reader);
+    if (h != NULL && h->report.nodes == NULL)
+        survey_add(s, h);
     return h;
 }
 
 struct hs_status_report *hs_status_begin_own(struct hs_status *s, const struct hs_published *own,
                                              uint32_t reader)
 {
-    struct hs_status_report *h = gather(s, own, reader);
+    struct hs_status_report *h = gather(s, own, reader, false);
     if (h != NULL)
         hs_health_assess_own(&h->facts, h->report.nodes, &h->report);
     return h;
+}
+
+void hs_status_review(struct hs_status *s, const struct hs_published *own, uint32_t reader,
+                      const char *release, char text[HS_SELF_REPORT_SIZE])
+{
+    struct hs_status_report *h = gather(s, own, reader, false);
+    if (h != NULL) {
+        if (h->report.nodes == NULL) /* the one problem that travels and needs a survey */
+            h->facts.excluded = report_excluded_member(own);
+        hs_health_assess_own(&h->facts, h->report.nodes, &h->report);
+        register_announce(s, h);
+        hs_status_end(h);
+    }
+    hs_health_self_report(&s->announced, release, own->conf.node_timeout_ms, text);
 }
 
 uint32_t hs_status_cluster_size(const struct hs_status *s, const struct hs_published *own,
@@ -151,55 +168,6 @@ uint32_t hs_status_cluster_size(const struct hs_status *s, const struct hs_publi
     uint32_t n = cluster->topo->nodes_n;
     hs_snapshot_end(s->conf.monitored, reader);
     return n;
-}
-
-void hs_status_set_join_error(struct hs_status *s, const char *text)
-{
-    hs_lock_take(s->lock);
-    snprintf(s->reported.join_error, sizeof(s->reported.join_error), "%s", text);
-    hs_lock_release(s->lock);
-}
-
-void hs_status_note_script(struct hs_status *s)
-{
-    hs_lock_take(s->lock);
-    s->reported.script_ms = hs_clock().mono.ms;
-    hs_lock_release(s->lock);
-}
-
-void hs_status_set_throttling(struct hs_status *s, const char *text)
-{
-    hs_lock_take(s->lock);
-    snprintf(s->reported.throttling, sizeof(s->reported.throttling), "%s", text);
-    hs_lock_release(s->lock);
-}
-
-void hs_status_set_threads(struct hs_status *s, const struct hs_health_threads *threads)
-{
-    hs_lock_take(s->lock);
-    s->reported.threads = *threads;
-    hs_lock_release(s->lock);
-}
-
-void hs_status_set_refused_clients(struct hs_status *s, uint64_t n)
-{
-    hs_lock_take(s->lock);
-    s->reported.refused_clients_n = n;
-    hs_lock_release(s->lock);
-}
-
-void hs_status_set_dial_error(struct hs_status *s, int error)
-{
-    hs_lock_take(s->lock);
-    s->reported.dial_error = error;
-    hs_lock_release(s->lock);
-}
-
-void hs_status_set_reload(struct hs_status *s, const struct hs_status_reload *outcome)
-{
-    hs_lock_take(s->lock);
-    s->reported.reload = *outcome;
-    hs_lock_release(s->lock);
 }
 
 void hs_status_end(struct hs_status_report *h)

@@ -19,11 +19,12 @@ struct report {
 
 static void put_slots(struct hs_resp_sink *out, const struct hs_owned_ranges *r, uint32_t node)
 {
+    const struct hs_owned_range *first = r->of_node != NULL ? r->of_node[node] : NULL;
     size_t n = 0;
-    for (const struct hs_owned_range *s = r->of_node[node]; s != NULL; s = s->next)
+    for (const struct hs_owned_range *s = first; s != NULL; s = s->next)
         n += 2;
     hs_resp_array(out, n);
-    for (const struct hs_owned_range *s = r->of_node[node]; s != NULL; s = s->next) {
+    for (const struct hs_owned_range *s = first; s != NULL; s = s->next) {
         hs_resp_int(out, s->first);
         hs_resp_int(out, s->last);
     }
@@ -33,8 +34,9 @@ static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t 
 {
     const struct hs_topo *t = r->topo;
     const struct hs_topo_node *n = &t->nodes[ix];
-    struct hs_health_node h =
-        r->only_myself ? (struct hs_health_node){.lag = -1} : r->health->report.nodes[ix];
+    struct hs_health_node h = r->only_myself
+                                  ? (struct hs_health_node){.lag = -1}
+                                  : hs_health_entry(&r->health->facts, &r->health->report, ix);
     hs_resp_array(out, NODE_FIELDS);
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     hs_resp_bulk_str(out, n->ip);
@@ -61,8 +63,6 @@ static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t 
 
 static bool lists(const struct report *r, uint32_t ix)
 {
-    if (r->only_myself)
-        return ix == 0;
     return (r->is_listed == NULL || r->is_listed[ix]) &&
            (r->topo->nodes[ix].flags & HS_NODE_HANDSHAKE) == 0;
 }
@@ -70,16 +70,14 @@ static bool lists(const struct report *r, uint32_t ix)
 static void put_nodes(struct hs_resp_sink *out, const struct report *r)
 {
     const struct hs_topo *t = r->topo;
-    uint32_t known = 0, listed_n = 0;
-    for (uint32_t i = 0; i < t->nodes_n; i++) {
-        known += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
+    uint32_t known = hs_topo_known(t), end = r->only_myself ? 1 : t->nodes_n, listed_n = 0;
+    for (uint32_t i = 0; i < end; i++)
         listed_n += lists(r, i);
-    }
     report_number(out, "known", known);
     report_number(out, "handshakes", t->nodes_n - known);
     hs_resp_bulk_str(out, "nodes");
     hs_resp_array(out, listed_n);
-    for (uint32_t i = 0; i < t->nodes_n; i++)
+    for (uint32_t i = 0; i < end; i++)
         if (lists(r, i))
             put_node(out, r, i);
 }
@@ -161,17 +159,22 @@ static void put_status(const struct listing *l, const struct report *r)
 static const char *put_reply(const struct listing *l)
 {
     bool only_myself = l->argc == 3;
-    struct hs_status_report *h = hs_status_begin(l->a->conf.status, l->view, l->reader);
+    struct status_brief brief;
+    bool has_brief = status_brief_read(l, &brief);
+    struct hs_status_report *h = only_myself || has_brief
+                                     ? hs_status_begin_brief(l->a->conf.status, l->view, l->reader)
+                                     : hs_status_begin(l->a->conf.status, l->view, l->reader);
     if (h == NULL)
         return HS_RENDER_NO_MEMORY;
     struct report r = {.topo = only_myself ? l->view->topo : h->facts.topo,
                        .health = h,
                        .only_myself = only_myself};
-    struct status_brief brief;
-    bool is_brief = r.topo->is_fleet && status_brief_read(l, &brief);
+    bool is_brief = r.topo->is_fleet && has_brief;
     if (is_brief && (r.is_listed = hs_alloc(r.topo->nodes_n * sizeof(bool))) != NULL)
         status_brief_choose(&brief, r.topo, r.is_listed);
-    bool has_memory = (!is_brief || r.is_listed != NULL) && hs_owned_ranges_init(&r.ranges, r.topo);
+    bool has_memory =
+        (!is_brief || r.is_listed != NULL) && (hs_topo_has_index(r.topo) /* and so no slots */ ||
+                                               hs_owned_ranges_init(&r.ranges, r.topo));
     if (has_memory) {
         put_status(l, &r);
         hs_owned_ranges_fini(&r.ranges);

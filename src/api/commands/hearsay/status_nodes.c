@@ -38,6 +38,9 @@ static bool precedes(const struct candidate *a, const struct candidate *b)
 static void offer(struct lowest *all, const struct hs_topo_node *n, bool uses_tls)
 {
     struct candidate new;
+    if (all->n == all->max && strchr(n->ip, ':') == NULL &&
+        strverscmp(n->ip, all->v[all->n - 1].node->ip) > 0)
+        return; /* most members, so they are not formatted */
     struct hs_buffer address = hs_buffer_fixed(new.address, sizeof(new.address));
     hs_buffer_puts(&address, n->ip);
     hs_buffer_puts(&address, ":");
@@ -63,17 +66,28 @@ bool status_brief_read(const struct listing *l, struct status_brief *b)
     return true;
 }
 
+/* The topology's index finds such a name. */
+static bool is_id(const struct hs_arg *name)
+{
+    return name->n == HS_ID_LEN && hs_wire_id_valid((const uint8_t *)name->p);
+}
+
+/* Without the members that are named by their IDs. */
 static bool is_wanted(const struct status_brief *b, const struct hs_topo_node *n)
 {
     for (size_t i = 0; i < b->names_n; i++)
-        if (is_named(n, &b->names[i]))
+        if (!is_id(&b->names[i]) && is_named(n, &b->names[i]))
             return true;
     return !is_plain(n);
 }
 
 size_t status_brief_size(const struct status_brief *b, const struct hs_topo *t)
 {
-    size_t n = b->count;
+    size_t n = b->count, ids_n = 0;
+    for (size_t i = 0; i < b->names_n; i++)
+        ids_n += is_id(&b->names[i]);
+    if (ids_n == b->names_n)
+        return n + ids_n + t->nodes_n - hs_topo_count(t, HS_KIND_PLAIN);
     for (uint32_t i = 0; i < t->nodes_n; i++)
         n += is_wanted(b, &t->nodes[i]);
     return n;
@@ -83,6 +97,11 @@ void status_brief_choose(const struct status_brief *b, const struct hs_topo *t, 
 {
     struct lowest lowest = {.max = b->count};
     is_listed[0] = true;
+    for (size_t i = 0; i < b->names_n; i++) {
+        uint16_t ix = commands_arg_node(t, &b->names[i]);
+        if (ix != HS_TOPO_NONE)
+            is_listed[ix] = true;
+    }
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (n->master < t->nodes_n)

@@ -216,7 +216,8 @@ static struct hs_health_node assess(struct hs_status_report *h, const struct hs_
     struct hs_health_facts own = {.topo = t, .node_timeout_ms = h->facts.node_timeout_ms};
     h->facts.focus = &t->nodes[ix];
     hs_health_assess(&h->facts, h->report.nodes, &h->report);
-    return t == h->facts.topo ? h->report.nodes[ix] : hs_health_node(&own, ix);
+    return t == h->facts.topo ? hs_health_entry(&h->facts, &h->report, ix)
+                              : hs_health_node(&own, ix);
 }
 
 static void put_why(struct hs_resp_sink *out, const struct question *q, const struct hs_accuser *v,
@@ -280,7 +281,11 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
     const struct hs_published *view = hs_snapshot_begin(snapshot, s->info.reactor);
     const struct hs_topo *t = view->topo;
     uint16_t ix = hs_topo_find(t, &r->base.cmd.id);
-    struct hs_status_report *h = ix != HS_TOPO_NONE ? report_begin_own(s, view) : NULL;
+    /* Only a whole report counts the other members that have the problems of this record. */
+    bool needs_whole = ix != HS_TOPO_NONE && hs_self_report_of(&t->nodes[ix]).problems[0] != '\0';
+    struct hs_status_report *h = ix == HS_TOPO_NONE ? NULL
+                                 : needs_whole      ? report_begin(s, view)
+                                                    : report_begin_own(s, view);
     if (ix == HS_TOPO_NONE) {
         commands_error(s, "ERR Unknown node %s", r->text);
     } else if (h != NULL) {
@@ -381,7 +386,7 @@ void commands_hearsay_why(struct call *c)
         commands_error(c->s, "ERR Unknown node %s", commands_arg_text(&c->argv[2], id, sizeof(id)));
         return;
     }
-    struct hs_accuser *accusers = hs_alloc(t->nodes_n * sizeof(*accusers));
+    struct hs_accuser *accusers = hs_alloc_raw(t->nodes_n * sizeof(*accusers));
     struct commands_request *r = accusers != NULL ? commands_request_new(c, HS_REQ_ACCUSERS) : NULL;
     if (r == NULL) {
         if (accusers == NULL)

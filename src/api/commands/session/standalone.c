@@ -38,7 +38,11 @@ bool commands_refuse_in_fleet(struct call *c)
     }
     if (!runs_script(c))
         return false;
-    hs_status_note_script(c->a->conf.status);
+    hs_problem_observe(
+        c->a->conf.status,
+        (struct hs_observation){
+            .code = HS_HEALTH_SCRIPTS_REFUSED, .is_seen = true, .is_over = true},
+        "this member has lately refused EVAL, EVALSHA or FCALL, which published nothing");
     commands_error(c->s, "UNSUPPORTED a fleet member runs no scripts, so nothing was published. "
                          "Send PUBLISH itself");
     return true;

@@ -92,6 +92,7 @@ const sentences = {
   '+twin': (e) => ['failures', 'warn', [who(e), ' has a duplicate address or ID'], [`${e.why}: ${clientAddress(e.other_address || '')}`]],
   '+one-way': (e) => ['failures', 'warn', [who(e), e.direction === 'to' ? ' is unreachable from here' : ' cannot reach this node'], ['the other direction works']],
   '+tls-refused': (e) => ['failures', 'warn', ['TLS with ', who(e), ' fails'], [e.reason]],
+  '+problem': (e) => ['failures', e.severity === 'advice' ? 'warn' : 'bad', [`This node has the problem ${e.code}`], []],
   '+disk': (e) => ['failures', 'bad', ['This node cannot save its state'], [e.error]],
   '+certificate-ends': (e) => ['failures', 'warn', [`This node's certificate expires in ${span(e.ends_in_s * 1000)}`], []],
   '+certificate-expired': () => ['failures', 'bad', ["This node's certificate has expired"], []],

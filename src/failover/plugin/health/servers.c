@@ -65,7 +65,7 @@ static bool judge_service(struct assessment *a, uint32_t ix, const struct hs_hea
             ADDRESS(n), (s->cover.opens_in_ms + 999) / 1000);
     else if (is_master && s->is_empty)
         health_add(a, HS_HEALTH_MASTER_EMPTY, n,
-                   "master %s restarted without its data, which a replica still has", ADDRESS(n));
+                   "master %s has restarted, and may lack data that a replica has", ADDRESS(n));
     else if (health_refuses(s, is_master, &why))
         health_add_cause(a, is_master ? HS_HEALTH_MASTER_REFUSES : HS_HEALTH_REPLICA_REFUSES, n,
                          why.remedy, "%s %s refuses clients: %s", is_master ? "master" : "replica",

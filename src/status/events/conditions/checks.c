@@ -52,11 +52,8 @@ static void check_sub_replica(struct hs_events *w, const struct look *k,
     const struct hs_topo_node *m = &k->new->nodes[n->master];
     if ((m->flags & HS_NODE_SLAVE) == 0)
         return;
-    struct finding f = {.facts.kind = HS_CONDITION_SUB_REPLICA,
-                        .node = n,
-                        .other = m,
-                        .key = key_of(&n->id, NULL),
-                        .lasting_ms = 2 * recent_ms(k)};
+    struct finding f = {
+        .facts.kind = HS_CONDITION_SUB_REPLICA, .node = n, .other = m, .key = key_of(&n->id, NULL)};
     if (m->master != HS_TOPO_NONE)
         f.facts.above = k->new->nodes[m->master].id;
     events_found(w, k, &f);
@@ -76,8 +73,7 @@ static void check_one_way(struct hs_events *w, const struct look *k, const struc
                                              .cause = cause,
                                              .value = hs_max(0, k->new->taken_ms - heard_ms)},
                                    .node = n,
-                                   .key = key_of(&n->id, NULL),
-                                   .lasting_ms = recent_ms(k)});
+                                   .key = key_of(&n->id, NULL)});
 }
 
 /* Sidecars may replicate each other. A server that replicates this node is recognized by its
@@ -141,8 +137,7 @@ static void check_epochs(struct hs_events *w, const struct look *k)
                                                  .epoch = (int64_t)n->config_epoch},
                                        .node = n,
                                        .other = with,
-                                       .key = n->config_epoch,
-                                       .lasting_ms = 2 * recent_ms(k)});
+                                       .key = n->config_epoch});
     }
 }
 
@@ -152,14 +147,13 @@ static bool same_address(const struct hs_topo_node *a, const struct hs_topo_node
 }
 
 /* Without another node, the twin has the ID of `n`. */
-static struct finding twin(const struct look *k, enum hs_cause cause, const struct hs_topo_node *n,
+static struct finding twin(enum hs_cause cause, const struct hs_topo_node *n,
                            const struct hs_topo_node *other)
 {
     return (struct finding){.facts = {.kind = HS_CONDITION_TWIN, .cause = cause},
                             .node = n,
                             .other = other,
-                            .key = key_of(&n->id, other != NULL ? &other->id : &n->id),
-                            .lasting_ms = recent_ms(k)};
+                            .key = key_of(&n->id, other != NULL ? &other->id : &n->id)};
 }
 
 static void check_addresses(struct hs_events *w, const struct look *k)
@@ -176,7 +170,7 @@ static void check_addresses(struct hs_events *w, const struct look *k)
         const struct hs_topo_node *with = earlier(w, t, i, hash, same_address);
         if (with == NULL)
             continue;
-        struct finding f = twin(k, HS_CAUSE_SAME_ADDRESS, n, with);
+        struct finding f = twin(HS_CAUSE_SAME_ADDRESS, n, with);
         line_node_address(with, f.facts.address);
         events_found(w, k, &f);
     }
@@ -188,7 +182,7 @@ static void check_second_addresses(struct hs_events *w, const struct look *k)
     for (uint32_t i = 0; i < k->new->second_n; i++) {
         const struct hs_topo_second *s = &k->new->second[i];
         const struct hs_topo_node *n = &k->new->nodes[s->node];
-        struct finding f = twin(k, HS_CAUSE_TWO_ADDRESSES, n, NULL);
+        struct finding f = twin(HS_CAUSE_TWO_ADDRESSES, n, NULL);
         line_format_address(s->ip, s->port != 0 ? s->port : s->tls_port, s->cport, f.facts.address);
         events_found(w, k, &f);
     }
@@ -199,9 +193,9 @@ static void check_clone(struct hs_events *w, const struct look *k)
 {
     if (k->new->clones_n == (k->old != NULL ? k->old->clones_n : 0))
         return;
-    struct finding f = twin(k, HS_CAUSE_CLONED, &k->new->nodes[0], NULL);
+    struct finding f = twin(HS_CAUSE_CLONED, &k->new->nodes[0], NULL);
     f.other = k->old != NULL ? &k->old->nodes[0] : NULL;
-    f.lasting_ms = 0;
+    f.is_certain = true;
     events_found(w, k, &f);
 }
 
@@ -216,10 +210,9 @@ static void check_foreign(struct hs_events *w, const struct look *k)
             continue;
         struct finding found = {
             .facts = {.kind = HS_CONDITION_FOREIGN, .node = f->id, .value = (int64_t)f->frames},
-            .key = key_of(&f->id, NULL),
-            .lasting_ms = recent_ms(k)};
+            .key = key_of(&f->id, NULL)};
         if (is_us)
-            found = twin(k, HS_CAUSE_OUR_ID, &k->new->nodes[0], NULL);
+            found = twin(HS_CAUSE_OUR_ID, &k->new->nodes[0], NULL);
         memcpy(found.facts.address, f->ip, HS_IP_LEN);
         events_found(w, k, &found);
     }

@@ -50,7 +50,7 @@ void events_check_troubles(struct hs_events *w, const struct look *k)
         events_found(w, k, &f);
     }
     if (t->denied_ms != 0 && k->now.mono.ms - t->denied_ms < DENIED_MS) {
-        struct finding f = {.facts.kind = HS_CONDITION_BUS_DENIED, .lasting_ms = DENIED_MS};
+        struct finding f = {.facts.kind = HS_CONDITION_BUS_DENIED};
         memcpy(f.facts.address, t->denied_ip, HS_IP_LEN);
         events_found(w, k, &f);
     }

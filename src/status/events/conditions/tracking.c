@@ -1,14 +1,8 @@
-/* tracking.c - turns what each look finds into the begin and the end of a condition.
- *
- * A condition begins once it has been found for long enough. A fault that comes and goes is one
- * condition, which ends when it has not been found for a node timeout.
- */
+/* tracking.c - turns what each look finds into the begin and the end of a condition. */
 #include "events_int.h"
 
 #include <stdio.h>
 #include <string.h>
-
-enum { HOLD_MS_MIN = 1000 };
 
 static bool has_trait(const struct tracked *c, enum hs_condition_trait trait)
 {
@@ -69,7 +63,6 @@ static void announce(struct hs_events *w, const struct tracked *c, const struct 
 
 static void begin(struct hs_events *w, struct tracked *c, int64_t now_ms)
 {
-    c->has_begun = true;
     atomic_fetch_add_explicit(&w->begun[c->facts.kind], 1, memory_order_relaxed);
     atomic_fetch_add_explicit(&w->now[c->facts.kind], 1, memory_order_relaxed);
     announce(w, c, &c->line, HS_LOG_WARNING, now_ms);
@@ -79,13 +72,12 @@ static void end(struct hs_events *w, const struct tracked *c, int64_t now_ms)
 {
     struct line l = c->line;
     l.kind = (enum hs_events_kind)(l.kind + 1);
-    line_int(&l, "lasted_ms", now_ms - c->from_ms);
+    line_int(&l, "lasted_ms", now_ms - c->clock.from_ms);
     atomic_fetch_sub_explicit(&w->now[c->facts.kind], 1, memory_order_relaxed);
     announce(w, c, &l, HS_LOG_NOTICE, now_ms);
 }
 
-static struct tracked *get(struct hs_events *w, const struct look *k, enum hs_condition_kind kind,
-                           uint64_t key)
+static struct tracked *get(struct hs_events *w, enum hs_condition_kind kind, uint64_t key)
 {
     for (struct tracked *c = w->tracked; c < w->tracked + w->tracked_n; c++)
         if (c->facts.kind == kind && c->key == key)
@@ -95,14 +87,19 @@ static struct tracked *get(struct hs_events *w, const struct look *k, enum hs_co
         return NULL;
     }
     struct tracked *c = &w->tracked[w->tracked_n++];
-    *c = (struct tracked){.key = key, .from_ms = k->now.mono.ms};
+    *c = (struct tracked){.key = key};
     return c;
+}
+
+static struct hs_problem_delays delays_of(const struct look *k, const struct tracked *c)
+{
+    return hs_problem_delays(hs_condition_row(c->facts.kind)->code, k->timeout_ms);
 }
 
 void events_found(struct hs_events *w, const struct look *k, const struct finding *found)
 {
     w->found_n++;
-    struct tracked *c = get(w, k, found->facts.kind, found->key);
+    struct tracked *c = get(w, found->facts.kind, found->key);
     if (c == NULL)
         return;
     c->facts = found->facts;
@@ -111,9 +108,10 @@ void events_found(struct hs_events *w, const struct look *k, const struct findin
     if (found->other != NULL)
         c->facts.other = found->other->id;
     c->is_found = true;
-    c->seen_ms = k->now.mono.ms;
     print(c, &(struct hs_condition_view){&c->facts, found->node, found->other});
-    if (!c->has_begun && k->now.mono.ms - c->from_ms >= found->lasting_ms)
+    struct hs_problem_delays delays =
+        found->is_certain ? (struct hs_problem_delays){0} : delays_of(k, c);
+    if (hs_problem_step(&c->clock, true, k->now.mono.ms, delays))
         begin(w, c, k->now.mono.ms);
 }
 
@@ -122,7 +120,7 @@ static void share_active(struct hs_events *w)
     hs_lock_take(w->journal.lock);
     w->active_n = 0;
     for (const struct tracked *c = w->tracked; c < w->tracked + w->tracked_n; c++)
-        if (c->has_begun)
+        if (c->clock.is_shown)
             w->active[w->active_n++] = c->facts;
     hs_lock_release(w->journal.lock);
 }
@@ -139,19 +137,15 @@ uint32_t hs_events_conditions(struct hs_events *w, struct hs_condition *out, uin
 
 void events_settle(struct hs_events *w, const struct look *k)
 {
-    int64_t hold_ms = hs_max(k->timeout_ms, HOLD_MS_MIN);
     for (uint32_t i = 0; i < w->tracked_n;) {
         struct tracked *c = &w->tracked[i];
-        bool lasts = c->is_found || (c->has_begun && !has_trait(c, HS_TRAIT_EXACT) &&
-                                     k->now.mono.ms - c->seen_ms < hold_ms);
-        c->is_found = false;
-        if (lasts) {
-            i++;
-            continue;
-        }
-        if (c->has_begun)
+        if (!c->is_found && hs_problem_step(&c->clock, false, k->now.mono.ms, delays_of(k, c)))
             end(w, c, k->now.mono.ms);
-        *c = w->tracked[--w->tracked_n];
+        c->is_found = false;
+        if (c->clock.is_seen || c->clock.is_shown)
+            i++;
+        else
+            *c = w->tracked[--w->tracked_n];
     }
     share_active(w);
 }

@@ -246,7 +246,9 @@ TEST(conditions_have_a_bound)
     foreign();
     struct look k = {.new = new, .now = now, .timeout_ms = TIMEOUT_MS, .save_error = ""};
     for (uint32_t i = 0; i <= EVENTS_CONDITIONS_MAX; i++)
-        events_found(w, &k, &(struct finding){.facts.kind = HS_CONDITION_FOREIGN, .key = i});
+        events_found(
+            w, &k,
+            &(struct finding){.facts.kind = HS_CONDITION_FOREIGN, .key = i, .is_certain = true});
     ck_assert_uint_eq(w->tracked_n, EVENTS_CONDITIONS_MAX);
     ck_assert_uint_eq(w->counters[EVENTS_conditions_refused], 1);
     ck_assert_uint_eq(w->counters[EVENTS_events], EVENTS_CONDITIONS_MAX);

@@ -23,7 +23,7 @@ static bool review(enum hs_health_code code, bool holds, uint32_t members_n)
     report.counts[code] = holds;
     hs_health_announce(&own, &report, members_n, now);
     now.ms += REVIEW_MS;
-    return own.is_announced[code];
+    return own.clocks[code].is_shown;
 }
 
 TEST(a_problem_that_comes_and_goes_changes_the_report_once)
@@ -59,7 +59,7 @@ TEST(all_problems_at_once_leave_whole_words)
     char text[HS_SELF_REPORT_SIZE], code[HS_PROBLEM_CODE_SIZE];
     uint32_t n = 0;
     for (enum hs_health_code c = 0; c < HS_HEALTH_CODES; c++)
-        own.is_announced[c] = hs_health_own_summary(c) != NULL;
+        own.clocks[c].is_shown = hs_health_own_summary(c) != NULL;
     hs_health_self_report(&own, "2.0.0", 3000, text);
     struct hs_self_report r = hs_self_report_of(&(struct hs_topo_node){.self_report = text});
     for (enum hs_health_code c = 0; hs_self_report_next(&r.problems, code); n++)

@@ -11,7 +11,9 @@ TEST(a_saturated_owner_differs_from_a_starved_process)
     static struct hs_health_report report;
     struct hs_health_node node;
     struct hs_topo *t = hs_topo_create(1, 0, 0);
-    struct hs_health_facts facts = {.topo = t};
+    const struct hs_sighting seen[] = {{.code = HS_HEALTH_OWNER_SATURATED, .evidence = "97 %"},
+                                       {.code = HS_HEALTH_CPU_STARVED}};
+    struct hs_health_facts facts = {.topo = t, .sightings = seen};
 
     ck_assert_ptr_nonnull(t);
     t->is_fleet = t->has_list = true;
@@ -19,12 +21,12 @@ TEST(a_saturated_owner_differs_from_a_starved_process)
         (struct hs_topo_node){.master = HS_TOPO_NONE, .nodename = "", .zone = ""};
     hs_health_assess(&facts, &node, &report);
     ck_assert_uint_eq(report.problems_n, 0);
-    facts.threads.owner_percent = 97;
-    facts.threads.running_percent = 5;
+    facts.sightings_n = 2;
     hs_health_assess(&facts, &node, &report);
     ck_assert_uint_eq(report.problems_n, 1);
     ck_assert_int_eq(report.problems[0].code, HS_HEALTH_CPU_STARVED);
-    facts.threads.running_percent = 90;
+    ck_assert_uint_eq(report.counts[HS_HEALTH_OWNER_SATURATED], 0);
+    facts.sightings_n = 1;
     hs_health_assess(&facts, &node, &report);
     ck_assert_uint_eq(report.problems_n, 1);
     ck_assert_int_eq(report.problems[0].code, HS_HEALTH_OWNER_SATURATED);

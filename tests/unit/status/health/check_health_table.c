@@ -43,6 +43,18 @@ TEST(evidence_uses_only_the_keys_of_its_event, .loops = ENTRIES)
     }
 }
 
+/* A brief report must have the verdict of a whole report. */
+TEST(only_advice_needs_a_survey_and_nothing_hides_a_worse_problem)
+{
+    for (enum hs_health_code code = 0; code < HS_HEALTH_CODES; code++) {
+        enum hs_health_code other = hs_health_hidden_by(code);
+        ck_assert(!hs_health_needs_survey(code) || hs_health_severity(code) == HS_HEALTH_ADVICE);
+        ck_assert(other == HS_HEALTH_CODES ||
+                  (hs_health_hidden_by(other) == HS_HEALTH_CODES &&
+                   hs_health_severity(other) <= hs_health_severity(code)));
+    }
+}
+
 TEST(each_problem_has_a_remedy_and_the_most_severe_come_first)
 {
     for (enum hs_health_code code = 0; code < HS_HEALTH_CODES; code++) {
