@@ -77,9 +77,12 @@ compute_test(lint_metrics_page lint quick sh -c
 # The quick part of `tools/dev previous`. The old hearsayd is compiled while other tests wait.
 set(previous ${CMAKE_SOURCE_DIR}/tools/dev previous-one)
 compute_test(previous_build previous rest ${previous} build)
-foreach(name upgrade peers replies)
-  hs_test(previous_${name} previous FILE ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh
+hs_test(previous_upgrade previous FILE ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh
+        COMMAND ${previous} upgrade ENV HS_BUILD=${CMAKE_BINARY_DIR})
+foreach(name peers replies)
+  hs_test(previous_${name} previous AS "group=waiting load=30 jobs=rest"
           COMMAND ${previous} ${name} ENV HS_BUILD=${CMAKE_BINARY_DIR})
+  read_declaration(previous_${name} ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh) # for its skip
 endforeach()
 read_declaration(previous_build ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh) # for its skip
 set_tests_properties(previous_build PROPERTIES FIXTURES_SETUP previous COST 3)

@@ -153,6 +153,22 @@ class Dev(unittest.TestCase):
             self.assertEqual(subprocess.run([self.root / "t"], capture_output=True).returncode,
                              status, cases)
 
+    def test_a_file_is_unaffected_only_if_its_headers_and_the_settings_are(self):
+        def run(*command):
+            return subprocess.run(command, cwd=self.root, check=True, capture_output=True,
+                                  text=True).stdout.split()
+
+        files = {"a.c": '#include "a.h"\n', "a.h": "", "b.c": "", "unbuilt.c": "",
+                 ".gitignore": "build\n", "CMakeLists.txt":
+                 "cmake_minimum_required(VERSION 3.25)\nproject(x C)\nadd_library(x a.c b.c)\n"}
+        for name, text in files.items():
+            (self.root / name).write_text(text)
+        run("sh", "-ec", "git init; git add .; git -c user.name=t -c user.email=t commit -m t; "
+            "cmake -B build -G Ninja; ninja -C build")
+        for edited, unaffected in ("unbuilt.c", "a.c b.c"), ("a.h", "b.c"), ("CMakeLists.txt", ""):
+            (self.root / edited).write_text(files[edited] + "\n")
+            self.assertEqual(run("tools/dev.d/unaffected.py", "build", "HEAD"), unaffected.split())
+
     def test_no_waiting_test_runs_beside_one_that_runs_alone(self):
         test = 'hs_test({} x AS "group={} jobs=quick" COMMAND flock -n {} lock sleep 0.2)\n'
         tests = "".join(test.format(f"alone{i}", "alone", "-x") +

@@ -76,14 +76,15 @@ clang_tidy() {
         2> >(grep -v 'warnings\? generated' >&2)
 }
 
-# The static analyzer takes most of clang-tidy's time. If HS_ANALYZE_SINCE names a commit, the files
-# that are unchanged since then get only the other checks. The analyzer gets one file per run,
-# because it can miss a va_start in any later file.
+# If HS_ANALYZE_SINCE names a commit, clang-tidy skips each file for which neither the text, a header
+# nor a setting has changed since then. The static analyzer takes most of the time, and reads only
+# the changed files. It gets one file per run, because it can miss a va_start in any later file.
 lint_clang_tidy() {
     local all unchanged='' since=${HS_ANALYZE_SINCE:-}
     all=$(newer_files '*.c' c src tools bench tests | sort)
     if git rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1; then
         unchanged=$(comm -23 <(git ls-files | sort) <(git diff --name-only "$since" | sort))
+        all=$(comm -23 <(echo "$all") <(tools/dev.d/unaffected.py build "$since" | sort))
     fi
     comm -23 <(echo "$all") <(echo "$unchanged") | clang_tidy 1
     comm -12 <(echo "$all") <(echo "$unchanged") | clang_tidy 8 '--checks=-clang-analyzer-*'
