@@ -1,4 +1,4 @@
-# test: group=waiting load=50 jobs=rest,asan-nightly
+# test: group=waiting load=30 jobs=rest,asan-nightly
 """Check mode judges a fleet through one member, and names the cause of a failure."""
 import json
 import signal

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=alone jobs=rest
+# test: group=waiting load=75 jobs=rest
 """The commands of the README, the tutorial and several guides work as printed."""
 import re
 import shlex
