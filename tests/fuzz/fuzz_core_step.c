@@ -158,6 +158,7 @@ static void check_action(struct run *r, const struct hs_action *a)
     case HS_ACT_ASK_COPY:
     case HS_ACT_MISSED:
     case HS_ACT_OWN_GAP:
+    case HS_ACT_RENEW_NONCE:
     case HS_ACT_LEFT:
         break;
     case HS_ACT_STORE:
