@@ -25,11 +25,13 @@ ROWS = (
     Row("Detecting a lost host: 100 encrypted nodes", "serf", "A lost host is detected, s"),
     Row("A deregistration reaches another node: 5 nodes", "consul",
         "From a deregistration to another member's blocking query, median of 15, ms"),
-    Row("Heartbeats per second and core: 1,000 emulated Redis peers",
+    Row("CPU per changed health check and node: 50 per second, 54 encrypted nodes",
+        "changes", "CPU per change and member at 50 per second, µs"),
+    Row("Heartbeats per second and core: a load tool imitates 1,000 Redis nodes",
         "servers", "PINGs per second", "PING flood, 1,000 peers", is_rate=True),
-    Row("Deliveries per second and core: flood, 100 B, 9,000 subscribers",
+    Row("Deliveries per second and core: full speed, 100 B, 9,000 subscribers",
         "subscribers", "Deliveries per second, 9,000 subscribers", is_rate=True),
-    Row("CPU per broadcast and node: flood, 1,000 B, 30 encrypted nodes",
+    Row("CPU per broadcast and node: full speed, 1,000 B, 30 encrypted nodes",
         "nats", "CPU per message and node, µs"),
     Row("CPU per broadcast and node: 20 per second, 100 B, 30 encrypted nodes",
         "hop", "CPU per message and node, µs"))
@@ -69,7 +71,7 @@ def cells(row: Row) -> list[str]:
 
 
 def comparison() -> str:
-    return table(["Measure and load", "hearsay", "Best measured competitor", "`TABLE`"],
+    return table(["Measure and load", "hearsay", "Best measured competitor", "Benchmark"],
                  map(cells, ROWS))
 
 
@@ -83,10 +85,10 @@ def results() -> str:
                                   "All members have confirmed a broadcast, median of 12, s")
     return textwrap.fill(
         f"1,000 encrypted members confirm a broadcast in {confirmed['1,000 members']} s, with a "
-        "node timeout of 5 s and a gossip interval of 1 s (`thousand`). Guards replace a crashed "
-        f"Redis master without persistence in {redis('Three guards, median of ten, s')} s "
-        f"instead of {redis('Without guards, s')} s (`guards`). A master with persistence first "
-        "gets 8 s to restart.", 110)
+        "node timeout of 5 s and a gossip interval of 1 s. hearsay replaces a crashed Redis "
+        f"master without persistence in {redis('Three guards, median of ten, s')} s "
+        f"instead of {redis('Without guards, s')} s. A master with persistence first gets time to "
+        "restart.", 120)
 
 
 def rewrite() -> None:

@@ -1,6 +1,7 @@
 """Renders the reference pages whose whole content comes from the programs and their tables."""
 import collections
 import re
+import subprocess
 
 INTERNAL_METRIC = re.compile(r"hearsay_(core|net|owner|watch|admin)_")
 
@@ -146,3 +147,35 @@ def command_list(node):
         lines += [f"## {title}", "",
                   *table(head, [(key, quoted(groups[key])) for key in sorted(groups)])]
     return page("Command list", "hearsayd's `COMMAND DOCS`", "[Commands](commands.md)", lines)
+
+
+def options_of(help_text):
+    """The names and the description of each option."""
+    listing = re.search(r"^Options:\n(.*?)\n\n", help_text, re.M | re.S)
+    entries = re.split(r"\n(?=  -)", listing[1]) if listing else []
+    return [re.split(r"\s{2,}", entry.strip(), maxsplit=1) for entry in entries]
+
+
+def as_prose(text):
+    text = re.sub(r"(?<!\w)'(.*?)'(?!\w)", r"`\1`", " ".join(text.split()))
+    return re.sub(r"(?<![\w`-])--[a-z-]+", r"`\g<0>`", text)
+
+
+def hearsayctl(program):
+    """A section for each command, and one table of all options."""
+    def help_of(*command):
+        return subprocess.check_output([program, "help", *command], text=True)
+
+    overview = help_of()
+    terms = re.findall(r"^[A-Z]{4,} .*\n", overview.partition("Commands:")[0], re.M)
+    lines = ["", "## Commands", "", as_prose("".join(terms)), ""]
+    listing = re.search(r"^Commands:\n(.*?)\n\n", overview, re.M | re.S)[1]
+    for name in re.findall(r"^  (?!help )(\w+)", listing, re.M):
+        text = help_of(name)
+        usage, about = text.split("\n\n")[:2]
+        about = "".join(line for line in f"{about}\n".splitlines(True) if line not in terms)
+        options = "".join(f" [{names.split(', ')[-1]}]" for names, _ in options_of(text))
+        lines += [f"### {name}", "", f"    {usage.partition('[OPTION...] ')[2]}{options}", "",
+                  as_prose(about), ""]
+    rows = [(f"`{names}`", as_prose(about)) for names, about in options_of(overview)]
+    return "\n".join([*lines, "## Options", "", *table(("Option", "Meaning"), rows)])

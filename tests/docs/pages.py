@@ -129,14 +129,14 @@ class PageCase(unittest.TestCase):
         return outputs
 
     def across_hosts(self, block, others):
-        """Each other host has its own directory, and keeps the variable `web` between blocks."""
+        """Each other host has its own directory, with the first host's key and configuration."""
         if not block.commands.startswith(EACH_HOST):
             return block
-        script = shlex.quote(f"touch shell; . ./shell\n{block.commands}declare -p web >shell")
         return block._replace(commands=block.commands + "".join(
-            f"mkdir -p {host}; cp -p fleet.key {host}; ln -sfn ../build {host}/build\n"
-            f"{shlex.join(inside)} env -C {host} bash -ec {script}\n"
-            for host, inside in others.items()))
+            f"[ -d {host} ] || {{ mkdir {host}; cp -p fleet.key fleet.conf {host}; }}\n"
+            f"ln -sfn ../build {host}/build\n"
+            f"{shlex.join(inside)} env -C {host} HOST={host[-1]} "
+            f"bash -ec {shlex.quote(block.commands)}\n" for host, inside in others.items()))
 
     def check(self, text):
         """Runs a page, and returns all its output."""

@@ -31,6 +31,13 @@ python3 -c 'import http.client as h; c = h.HTTPConnection("127.0.0.1:9379"); c.r
 assert c.getresponse().status == 200'
 grep -q Ready hearsayd.log
 """
+# The README's hosts have their own names and web servers, and its subscriber has a terminal.
+README_HOST = """# On each host:
+echo "name host-${HOST:-1}" >> fleet.conf
+python3 -m http.server --directory "$(mktemp -d)" 8080 &>/dev/null & echo $! > web"""
+SUBSCRIBE = "redis-cli -p 7380 subscribe news"
+IN_A_TERMINAL = f"""timeout 3 {SUBSCRIBE.replace("-p", "--no-raw -p")} > received &
+until grep -q subscribe received; do sleep 0.1; done"""
 # The trial that joins Redis runs in the foreground, and needs a cluster.
 JOIN_REDIS = "hearsayd --port 7390"
 AMONG_REDIS = """```sh
@@ -69,9 +76,9 @@ export HEARSAY_ADDR=127.0.0.1:7001
 """
 
 
-def on_the_tutorials_fleet(text):
+def on_the_tutorials_fleet(text, stop="kill $(cat [123]/pid [12]/web)"):
     start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
-    return start + text + shell("kill $(cat [123]/pid [12]/web)")
+    return start + text + shell(stop)
 
 
 def on_one_member(lines, text):
@@ -105,10 +112,20 @@ class Pages(PageCase):
     def test_the_readme(self):
         text = (ROOT / "README.md").read_text()
         self.assertIn(SMALLER_TUNE[0], text)
-        output = self.check(text.replace("sleep 10", FLEET_WORKS).replace(*SMALLER_FLOOD)
-                            .replace(*SMALLER_TUNE))
+        (self.home / "fleet.conf").write_text(configuration(text))
+        received = re.search(r"The subscriber prints:\n\n```\n(.*?)```", text, re.S)
+        leave = re.search("`(.*)` leaves the fleet", text)[1]
+        for old, new in (
+                ("Copy the key", shell(README_HOST)), ("After about ten", shell(FLEET_WORKS)),
+                (SUBSCRIBE, IN_A_TERMINAL), SMALLER_FLOOD, SMALLER_TUNE,
+                (received[0], shell("wait $! || cat received")
+                 + shell(f"# On each host:\n{leave}; kill $(cat web)"))):
+            text = text.replace(old, new)
+        output = self.check(text)
         self.assertRegex(output, r"rate/s +\d")
-        self.assertIn("message\nnews\nhello", output)
+        self.assertRegex(output, r"(?s)Answer: .*Provision this for each member:")
+        self.assertIn(received[1], output)
+        self.assertRegex(output, r"host-3 +10.0.0.3:7380")
 
     def test_the_tuning_guide_has_the_command_of_the_readme(self):
         readme = blocks_of(section((ROOT / "README.md").read_text(), "Tune and benchmark"))[0]
@@ -147,6 +164,30 @@ class Pages(PageCase):
     def test_the_fleet_guide_rotates_the_key_and_excludes_a_host(self):
         output = self.check(on_the_tutorials_fleet(section(guide("fleets"), "Keys")))
         self.assertRegex(output, r"3 of 3 +3 of 3")
+
+    def test_a_fleet_recovers_from_the_loss_of_all_hosts_and_of_its_seed(self):
+        text = guide("recovery")
+        self.check(on_the_tutorials_fleet(text, re.search("`(.*)` ends the example", text)[1]))
+
+    def test_the_guide_for_users_of_serf_handles_members_and_queries(self):
+        events = re.search("`hearsayctl (events .*?) -- SCRIPT`", guide("serf"))[1]
+        self.check(on_the_tutorials_fleet(
+            shell(f"hearsayctl -p 7101 {events} -- printenv HEARSAY_EVENT > seen & events=$!\n"
+                  "until grep -x +tags seen; do hearsayctl -p 7103 tag set n=$RANDOM; done")
+            + guide("serf") + shell("kill $events")))
+
+    def test_a_container_resolves_a_service_through_its_bridge(self):
+        text = section(guide("discovery"), "DNS for containers")
+        (self.home / "dnsmasq.conf").write_text(re.search(r"```dnsmasq\n(.*?)```", text, re.S)[1])
+        server, name = re.search(r"--dns (\S+) debian getent hosts (\S+)", text).groups()
+        with lib.network.Switch() as switch:
+            container = shlex.join(switch.host("172.17.0.2").inside)
+            switch.attach(server)
+            self.run_blocks(blocks_of(on_one_member(
+                "dns-port 8600\nservice web 80 none address=10.0.0.7\n", shell(
+                    "dnsmasq --no-daemon --no-resolv --stop-dns-rebind --conf-file=dnsmasq.conf &\n"
+                    f"until {container} dig @{server} +short {name} | grep -x 10.0.0.7\n"
+                    "do sleep 0.1; done"))))
 
     def test_the_security_guide_encrypts_a_client_port_beside_the_key(self):
         self.check(on_the_tutorials_fleet(section(guide("security"), "Encrypt the client port")))

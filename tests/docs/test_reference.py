@@ -17,18 +17,21 @@ BUILD = lib.BUILD
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
 COMMAND_LIST = ROOT / "docs/reference/command-list.md"
+HEARSAYCTL = ROOT / "docs/reference/hearsayctl.md"
 METRICS = ROOT / "docs/reference/metrics.md"
 
 
-def current_configuration():
-    prose, mark, _ = CONFIGURATION.read_text().partition("--write`. -->\n")
-    return prose + mark + subprocess.check_output([BUILD / "config-page"], text=True)
+def with_generated_end(path, end):
+    prose, mark, _ = path.read_text().partition("--write`. -->\n")
+    return prose + mark + end
 
 
 def current_pages(node):
+    directives = subprocess.check_output([BUILD / "config-page"], text=True)
     return {METRICS: generated.metrics(ROOT),
             ROOT / "docs/reference/alerts.md": generated.alerts(ROOT),
-            CONFIGURATION: current_configuration(),
+            CONFIGURATION: with_generated_end(CONFIGURATION, directives),
+            HEARSAYCTL: with_generated_end(HEARSAYCTL, generated.hearsayctl(lib.CTL)),
             COMMAND_LIST: generated.command_list(node),
             ROOT / "docs/reference/problems.md": generated.problems(ROOT)}
 
