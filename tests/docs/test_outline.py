@@ -9,25 +9,26 @@ from lib import ROOT
 
 DOCS = ROOT / "docs"
 PARTS = ["Fleets", "Redis and Valkey", "Look up"]
-# By page, the headings of its steps, its check, its undoing and its limits.
+# By page, the headings of its steps, its check, its undoing, and any limits of that job alone.
 JOBS = {
-    "install": ("Binary archive", "Check", "Undo", "Limits"),
-    "guides/first-hosts": ("Steps", "Check", "Undo", "Limits"),
-    "guides/upgrading": ("Steps", "Check", "Roll back", "Limits"),
+    "install": ("Binary archive", "Check", "Undo"),
+    "guides/first-hosts": ("Steps", "Check", "Undo"),
+    "guides/upgrading": ("Steps", "Check", "Roll back"),
     "guides/join": ("Steps", "Check", "Undo", "Limits"),
     "guides/deployment": ("Ansible", "Check", "Undo", "Limits"),
     "guides/kubernetes": ("Steps", "Check", "Undo", "Limits"),
     "guides/security": ("Steps", "Check", "Undo", "Limits"),
     "guides/monitoring": ("Steps", "Check", "Undo", "Limits"),
-    "guides/failover-guards": ("Steps", "Check", "Undo", "Limits"),
+    "guides/failover-guards": ("Steps", "Check", "Undo"),
     "guides/host-agents": ("Steps", "Check", "Undo", "Limits"),
-    "guides/sidecar": ("Steps", "Check", "Undo", "Limits"),
+    "guides/sidecar": ("Steps", "Check", "Undo"),
     # The steps of these jobs include their check and their way back.
-    "guides/discovery": ("Replace a backend without failed requests", "Limits"),
+    "guides/discovery": ("Replace a backend without failed requests", "A canary"),
+    "guides/serf": ("Steps", "Check"),
+    "guides/recovery": ("All hosts were down", "All seeds are lost"),
     "guides/consul": ("Move a running system", "What is not there"),
     # These jobs change nothing, so they need no way back.
-    "guides/sizing": ("Choose the flags", "Your own load", "Check", "Thousands of hosts",
-                      "Limits"),
+    "guides/sizing": ("Choose the flags", "Your own load", "Check", "Thousands of hosts"),
     "guides/broadcast": ("A subscriber that reconnects", "Push with confirmation", "Limits"),
 }
 # The index leads to each of these commands in one step.
@@ -64,7 +65,7 @@ class Outline(unittest.TestCase):
 
     def test_the_readme_links_to_each_job(self):
         readme = (ROOT / "README.md").read_text()
-        pages = (*JOBS, "choosing", "guides/troubleshooting", "reference/promises")
+        pages = (*JOBS, "choosing", "safety", "guides/troubleshooting", "reference/promises")
         self.assertEqual([name for name in pages if f"](docs/{name}.md)" not in readme], [])
 
     def test_a_fleets_operator_finds_a_command_for_each_task(self):
@@ -74,6 +75,10 @@ class Outline(unittest.TestCase):
     def test_a_fleets_operator_meets_no_slots_or_guards(self):
         self.assertEqual([name for name in fleets_path()
                           if re.search(r"(?i)\b(slot|guard)s?\b", (DOCS / name).read_text())], [])
+
+    def test_the_losses_of_messages_are_ordered_by_their_signal(self):
+        self.assertEqual(re.findall(r"^#### (.*)", (DOCS / "safety.md").read_text(), re.M),
+                         ["An error", "A close", "`+missed`", "No signal"])
 
     def test_troubleshooting_starts_from_the_symptom(self):
         for name in "troubleshooting", "slots", "failover-guards":

@@ -1,6 +1,6 @@
 """The situations in which the manual admits that hearsay can be worse than the servers alone.
 
-Each rule corresponds to an entry under "Exceptions" in docs/reference/failover.md, or to a
+Each rule corresponds to an entry of docs/safety.md#harm-from-a-failover-by-guards, or to a
 limit of the fence in docs/guides/host-agents.md. Add the entry before the rule.
 """
 from episode import KEYS, Episode, Setup
