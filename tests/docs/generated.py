@@ -36,29 +36,6 @@ def problems(root):
     return page("Problems", f"`{source}`", "[Health](health.md#problems)", lines)
 
 
-def alert_row(rule):
-    def field(name):
-        return re.search(rf'^ +{name}: "(.*)"$', rule, re.M)[1]
-
-    name = rule.split()[0]
-    summary = re.sub(r"\{\{ \$labels\.(\w+) }}", r"*\1*", field("summary"))
-    return (f"[`{name}`](../{field('docs').removeprefix('docs/')})",
-            re.search(r"severity: (\w+)", rule)[1], re.sub(r"\{\{ \$value.*?}}", "*N*", summary))
-
-
-def alerts(root):
-    rules = "deploy/prometheus-rules.yml"
-    titles = {"hearsay-fleet": "Fleets", "hearsay": "Every node, slots and guards"}
-    lines = ["Each name links to the alert's page, and the alert's annotation `runbook` has the "
-             "remedy.", "A fleet needs both groups: the second group's alerts about a node's "
-             "process, disk, services and", "messages also fire on its members.", ""]
-    groups = (root / rules).read_text().split("\n  - name: ")[1:]
-    for group in sorted(groups, key=lambda text: list(titles).index(text.split()[0])):
-        lines += [f"## {titles[group.split()[0]]}", "", *table(
-            ("Alert", "Severity", "Summary"), map(alert_row, group.split("- alert: ")[1:]))]
-    return page("Alerts", f"`{rules}`", "[Monitoring](../guides/monitoring.md)", lines)
-
-
 def metric_families(listing):
     """For each family: its name, type, description, labels and field of INFO."""
     families = collections.defaultdict(list)
@@ -79,7 +56,8 @@ def metric_families(listing):
 def named_words(root):
     """The words of the alerts, the dashboards and the users' pages."""
     paths = [root / "deploy/prometheus-rules.yml", root / "deploy/grafana-dashboard.json",
-             *root.glob("docs/guides/*.md"), *root.glob("docs/reference/*.md")]
+             root / "docs/safety.md", *root.glob("docs/guides/*.md"),
+             *root.glob("docs/reference/*.md")]
     return {re.sub(r"_(bucket|sum|count)$", "", word) for path in paths
             if path.name != "metrics.md" for word in re.findall(r"\w+", path.read_text())}
 
@@ -117,36 +95,6 @@ def metrics(root):
         lines += [f"## {title}", "", *table(("Metric", "Type", "Description"), rows[title])]
     return page("Metrics", "the tables in the source", "[Monitoring](../guides/monitoring.md)",
                 lines)
-
-
-def as_map(reply):
-    return dict(zip(reply[::2], reply[1::2]))
-
-
-def quoted(names):
-    return ", ".join(f"`{name.rpartition('|')[2].upper()}`" for name in sorted(names))
-
-
-def is_redirected(docs):
-    return docs["summary"].startswith("A command on keys")
-
-
-def command_list(node):
-    answered, containers = collections.defaultdict(list), {}
-    for name, reply in as_map(node.call("COMMAND", "DOCS")).items():
-        docs = as_map(reply)
-        if "subcommands" in docs:
-            containers[quoted([name])] = as_map(docs["subcommands"])
-        elif not is_redirected(docs):
-            answered[docs["group"]].append(name)
-    lines = ["hearsayd also knows the commands on keys of Redis and Valkey, but only",
-             "[redirects](commands.md#redis-commands) them. `COMMAND LIST` names them all.", ""]
-    for title, head, groups in (
-            ("Commands that hearsayd answers", ("Group", "Commands"), answered),
-            ("Commands with subcommands", ("Command", "Subcommands"), containers)):
-        lines += [f"## {title}", "",
-                  *table(head, [(key, quoted(groups[key])) for key in sorted(groups)])]
-    return page("Command list", "hearsayd's `COMMAND DOCS`", "[Commands](commands.md)", lines)
 
 
 def options_of(help_text):

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # test: group=compute jobs=quick
 """The reference pages match the programs. --write updates the generated pages."""
-import contextlib
 import pathlib
 import re
 import subprocess
@@ -16,7 +15,6 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = lib.BUILD
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
-COMMAND_LIST = ROOT / "docs/reference/command-list.md"
 HEARSAYCTL = ROOT / "docs/reference/hearsayctl.md"
 METRICS = ROOT / "docs/reference/metrics.md"
 
@@ -26,20 +24,17 @@ def with_generated_end(path, end):
     return prose + mark + end
 
 
-def current_pages(node):
+def current_pages():
     directives = subprocess.check_output([BUILD / "config-page"], text=True)
     return {METRICS: generated.metrics(ROOT),
-            ROOT / "docs/reference/alerts.md": generated.alerts(ROOT),
             CONFIGURATION: with_generated_end(CONFIGURATION, directives),
             HEARSAYCTL: with_generated_end(HEARSAYCTL, generated.hearsayctl(lib.CTL)),
-            COMMAND_LIST: generated.command_list(node),
             ROOT / "docs/reference/problems.md": generated.problems(ROOT)}
 
 
 def write_pages():
-    with contextlib.closing(Node()) as node:
-        for path, text in current_pages(node.start()).items():
-            path.write_text(text)
+    for path, text in current_pages().items():
+        path.write_text(text)
 
 
 class Reference(unittest.TestCase):
@@ -56,23 +51,17 @@ class Reference(unittest.TestCase):
         return names
 
     def test_the_generated_pages_are_current(self):
-        stale = [path.name for path, text in current_pages(self.node).items()
+        stale = [path.name for path, text in current_pages().items()
                  if path.read_text() != text]
         self.assertEqual(stale, [], "run tests/docs/test_reference.py --write")
 
-    def test_every_command_and_subcommand_is_in_the_page_or_is_only_redirected(self):
-        names = [name.upper().partition("|") for name in self.node.call("COMMAND", "LIST")]
-        self.assertGreater(len(names), 300)
-        missing, listed = [], COMMAND_LIST.read_text()
-        docs = generated.as_map(self.node.call("COMMAND", "DOCS"))
-        for command, _, sub in names:
-            if not sub and generated.is_redirected(generated.as_map(docs[command.lower()])):
-                continue
-            page = self.page if command == "HEARSAY" else listed
-            lines = re.findall(rf"^.*`{re.escape(command)}[` ].*$", page, re.MULTILINE)
-            if not any(sub in ("", "HELP") or re.search(rf"[` ]{sub}[` ]", x) for x in lines):
-                missing.append(f"{command} {sub}")
-        self.assertEqual(missing, [])
+    def test_every_subcommand_of_hearsay_is_in_the_page(self):
+        docs = self.node.call("COMMAND", "DOCS", "hearsay")[1]
+        subcommands = docs[docs.index("subcommands") + 1][::2]
+        names = {name.upper().partition("|")[2] for name in subcommands} - {"HELP"}
+        self.assertGreater(len(names), 15)
+        self.assertEqual([name for name in names
+                          if not re.search(rf"`HEARSAY {name}[` ]", self.page)], [])
 
     def test_every_field_of_hearsay_guard_is_in_the_page_or_has_a_metric(self):
         fields = self.fields("HEARSAY", "GUARD")

@@ -1,5 +1,5 @@
 # Number of nodes. Three masters with one replica each is the smallest cluster that survives the
-# loss of a node. You assign the slots once: see docs/guides/redis-kubernetes.md.
+# loss of a node. You assign the slots once: see docs/guides/slots.md#kubernetes.
 # With everyNode, these pods are the seeds.
 replicas: 6
 

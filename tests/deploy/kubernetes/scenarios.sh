@@ -76,19 +76,19 @@ scenario_fleet() {
 
 scenario_slots() {
     local slots
-    manual redis-kubernetes.md 'A cluster with slots'
+    manual slots.md Kubernetes
     start_client ok slots
     ! is_local || restart_dns # must cost no answer
     refused 'confirmKeySecret=none' helm upgrade hearsay "$CHART" --reset-values
-    manual redis-kubernetes.md 'Adding a shard'
+    manual slots.md 'Adding a shard'
     says '"masters":4,"replicas":4' on hearsay-0 hearsayctl --json status
-    manual redis-kubernetes.md 'Removing a shard'
+    manual slots.md 'Removing a shard'
     eventually says NotFound kubectl get pod hearsay-6
     knows 6
     judge_answers
     slots=$(anonymous hearsay-0 cluster nodes | cut -d ' ' -f 9- | sort)
     release=hearsay manual kubernetes.md Reinstalling
-    manual redis-kubernetes.md 'Reinstalling with slots'
+    manual slots.md 'Reinstalling with slots'
     expect_answer ok
     [ "$(anonymous hearsay-0 cluster nodes | cut -d ' ' -f 9- | sort)" = "$slots" ] ||
         fail "the reinstalled cluster has other shards"
@@ -96,7 +96,7 @@ scenario_slots() {
 
 scenario_node_loss() {
     local node witness
-    manual redis-kubernetes.md 'A cluster with slots'
+    manual slots.md Kubernetes
     has_no_problem hearsay-0
     node=$(kubectl get pod hearsay-0 -o 'jsonpath={.spec.nodeName}')
     witness=$(kubectl get pod --field-selector "spec.nodeName!=$node" -o name | sed -n 1p)
@@ -171,7 +171,7 @@ scenario_guards() {
         --set 'extraConfig=user guard on >SERVER_PASSWORD ~* &* +@all'
     on servers-0 hearsayctl create --yes
     helm() { command helm "${@/redis-cluster-headless.default.svc.cluster.local/$server}"; }
-    manual redis-kubernetes.md Guards
+    manual failover-guards.md Helm
     eventually says '3 of 3 guards' on guard-0 hearsayctl check
     says NOAUTH anonymous guard-0 hearsay members
     kubectl create secret generic no-password --from-file=auth.conf
