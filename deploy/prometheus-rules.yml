@@ -329,7 +329,7 @@ groups:
         annotations:
           summary: "The metrics port of {{ $labels.instance }} refuses requests at its {{ $labels.limit }} limit"
           runbook: "The log names the client address. Close unused dashboards, or spread them over several nodes."
-          docs: "docs/guides/monitoring.md#limits"
+          docs: "docs/reference/http.md#limits"
   - name: hearsay-fleet
     rules:
       - alert: HearsayMemberNotJoined

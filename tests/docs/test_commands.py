@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # test: group=waiting load=75 jobs=rest
 """The commands of the README, the tutorial and several guides work as printed."""
+import json
 import re
 import shlex
 
@@ -228,6 +229,17 @@ class Pages(PageCase):
                  " --daemonize yes\n"
                  "until hearsayctl status; do sleep 0.1; done\n```\n")
         self.check(ON_PATH + start + guide("monitoring") + "```sh\nkill $(cat pid)\n```\n")
+
+    def test_the_alert_below_n_instances_fires_for_too_few_and_for_none(self):
+        (self.home / "rules.yml").write_text(
+            re.search(r"### Alert below N.*?```yaml\n(.*?)```", guide("monitoring"), re.S)[1])
+        series = {"series": 'hearsay_service_passing_instances{name="web"}',
+                  "values": "3x4 2x4 3x4 stale"}
+        checks = [{"alertname": "WebLow", "eval_time": at, "exp_alerts": [{}] * alerts}
+                  for at, alerts in (("4m", 0), ("8m", 1), ("13m", 0), ("18m", 1))]
+        (self.home / "test.json").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": [
+            {"interval": "1m", "input_series": [series], "alert_rule_test": checks}]}))
+        self.check(shell("promtool test rules test.json"))
 
     def test_the_broadcast_guide_asks_the_tutorials_fleet(self):
         self.check(on_the_tutorials_fleet(guide("broadcast")))
