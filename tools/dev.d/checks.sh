@@ -76,8 +76,8 @@ clang_tidy() {
         2> >(grep -v 'warnings\? generated' >&2)
 }
 
-# If HS_ANALYZE_SINCE names a commit, clang-tidy skips each file for which neither the text, a header
-# nor a setting has changed since then. The static analyzer takes most of the time, and reads only
+# If HS_ANALYZE_SINCE names a commit, clang-tidy skips each file whose text, headers and settings
+# are all the same as in that commit. The static analyzer takes most of the time, and reads only
 # the changed files. It gets one file per run, because it can miss a va_start in any later file.
 lint_clang_tidy() {
     local all unchanged='' since=${HS_ANALYZE_SINCE:-}
