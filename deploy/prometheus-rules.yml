@@ -43,7 +43,7 @@ groups:
           runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
           docs: "docs/reference/problems.md"
       - alert: HearsayServiceDown
-        expr: max by (job, namespace, service, name) (hearsay_service_passing_instances) == 0
+        expr: max by (job, namespace, service, name) (hearsay_service_passing_instances{name!="consul"}) == 0
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -20,6 +20,16 @@
 /* With a service's name, the pub/sub channel that has a message when the service changes. */
 #define HS_SERVICE_CHANNEL "__hearsay__:service:"
 
+/* The service and the ID under which a member announces its Consul API. */
+#define HS_API_SERVICE "consul"
+
+/* Whether the loss of a service's last instance is an outage. Nobody has ordered the API's service,
+ * and each client has its own member. */
+static inline bool hs_catalog_is_needed(const char *name)
+{
+    return strcmp(name, HS_API_SERVICE) != 0;
+}
+
 enum { HS_CATALOG_ID_LEN = 12 }; /* a prefix of the node ID names a member, as names can repeat */
 
 /* Only HS_INSTANCE_PASSING gets traffic. If several states apply, the last in this list wins. */

@@ -77,8 +77,7 @@ void hs_registry_set_output(struct hs_registry *r, const char *check_id, const s
 const char *hs_registry_output(struct hs_registry *r, const char *check_id,
                                char text[HS_OUTPUT_SIZE]);
 
-#define HS_REGISTRY_API "consul" /* the service and the ID under which a node announces its API */
-/* Announces that instance with this port, or with 0 withdraws it. It gives way to an instance with
+/* Announces HS_API_SERVICE with this port, or with 0 withdraws it. It gives way to an instance with
  * its ID, and to the node's limits. */
 void hs_registry_announce_api(struct hs_registry *r, uint16_t port);
 

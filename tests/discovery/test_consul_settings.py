@@ -2,6 +2,7 @@
 # test: group=waiting load=50 jobs=rest,asan-nightly
 """What Consul supplies by itself, the empty store, the TTL of answers, zones and weights."""
 import json
+import re
 import signal
 import subprocess
 import time
@@ -35,6 +36,27 @@ class Supplies(ConsulCase):
         self.becomes(lambda: [x.split()[2] for x in answers(local, API, "SRV")], ["8500"])
         open_member.stop(signal.SIGUSR2)
         self.assertNotIn("consul", self.registrations(open_member).read_text())
+
+    def test_the_loss_of_the_last_announced_api_is_no_outage(self):
+        for address in ("192.0.2.1", "192.0.2.2"):
+            subprocess.run(["ip", "address", "replace", address, "dev", "lo"], check=True)
+        local = self.agent(1, "--cluster-announce-ip", "192.0.2.2", "--bind", host(1), "192.0.2.2",
+                           *ALLOW)
+        open_member = self.agent(2, "--cluster-announce-ip", "192.0.2.1", "--bind", host(2),
+                                 "192.0.2.1", "--consul-bind", host(2), "192.0.2.1", *ALLOW)
+        self.becomes(lambda: answers(local, API), ["192.0.2.1"])
+        open_member.api.register(Name="web", Port=80)
+        self.becomes(lambda: answers(local, "web.service.hearsay"), ["192.0.2.1"])
+
+        def outages():
+            return set(re.findall(r"service (\S+) has no", str(local.call("HEARSAY", "STATUS"))))
+
+        open_member.api.put("check/register", {"Name": "disk", "TTL": "10m"})
+        self.becomes(outages, {"web"})
+        open_member.api.put("check/deregister/disk")
+        self.becomes(outages, set())
+        open_member.stop()
+        self.becomes(outages, {"web"})
 
     def test_each_address_is_tagged_with_its_family(self):
         node = self.agent(1)

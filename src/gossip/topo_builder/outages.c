@@ -47,7 +47,7 @@ static void add(struct hs_topo_builder *v, const char *name, const struct hs_top
 static bool is_missed(const struct hs_topo *t, uint32_t node, const char *name, uint16_t result)
 {
     return !t->nodes[node].is_drained && result != HS_CHECK_MAINTENANCE &&
-           result != HS_CHECK_PENDING && !passes(t, name);
+           result != HS_CHECK_PENDING && hs_catalog_is_needed(name) && !passes(t, name);
 }
 
 /* The member may have removed the service just before its leave, or while no process ran here.

@@ -1,6 +1,8 @@
 /* handover.c - gives the worker the registry's state, and reports the progress of changes. */
 #include "registry_int.h"
 
+#include "hearsay/catalog.h"
+
 /* Each instance announces the reason of a drain, if all of them have room for it. Overwrites the
  * scratch buffer. */
 static struct hs_definitions *create_public(struct hs_registry *r)
@@ -39,8 +41,8 @@ static void compose(struct hs_registry *r)
     hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
     struct hs_fields others = hs_fields_of(&r->scratch);
     if (r->api_port != 0) {
-        hs_fields_put(&r->scratch, "service=" HS_REGISTRY_API);
-        hs_fields_put(&r->scratch, "id=" HS_REGISTRY_API);
+        hs_fields_put(&r->scratch, "service=" HS_API_SERVICE);
+        hs_fields_put(&r->scratch, "id=" HS_API_SERVICE);
         hs_fields_put(&r->scratch, "port=%u", r->api_port);
         if (sections_check(&r->scratch, &r->composition) == NULL &&
             (r->limits.is_wide || limits_are_narrow(r)))

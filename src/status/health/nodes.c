@@ -113,7 +113,7 @@ static bool is_tolerated(const struct assessment *a, uint32_t ix)
     struct hs_service s;
     for (uint32_t i = 0; a->tolerates_losses && hs_catalog_instance_at(a->topo, ix, i, &s); i++) {
         const struct hs_catalog_service *service = hs_catalog_find(a->topo, s.name);
-        if (service != NULL && hs_catalog_passing(service) == 0)
+        if (service != NULL && hs_catalog_passing(service) == 0 && hs_catalog_is_needed(s.name))
             return false;
     }
     return a->tolerates_losses;

@@ -38,13 +38,16 @@ static void judge_instances(struct assessment *a, const struct hs_catalog_servic
 /* A brief report stops at the last service that it lists. */
 static void judge_catalog(struct assessment *a, const struct hs_catalog *c)
 {
-    uint32_t down_n = c->services_n - c->served_n,
+    const struct hs_catalog_service *api = hs_catalog_find(a->topo, HS_API_SERVICE);
+    uint32_t down_n = c->services_n - c->served_n - (api != NULL && hs_catalog_passing(api) == 0),
              *counted = &a->report->counts[HS_HEALTH_SERVICE_DOWN];
 
     for (uint32_t i = 0; i < c->services_n; i++) {
         const struct hs_catalog_service *s = c->services[i];
         if (health_is_brief(a) && *counted >= hs_min(down_n, HS_HEALTH_ALIKE_MAX))
             break;
+        if (s == api)
+            continue;
         if (down_n > 0 && hs_catalog_passing(s) == 0)
             add_service_down(a, s);
         else if (!health_is_brief(a) && s->ready_n < s->instances.n)
