@@ -56,6 +56,8 @@ void answer_print_plan(FILE *f, const struct tune *t)
         fputs("added          consul-port, which the file lacks, for --watchers\n", f);
     if (t->left_out[0] != '\0')
         fprintf(f, "not measured   %s\n", t->left_out);
+    for (uint32_t i = 0; i < t->file.loaded.warnings_n; i++)
+        fprintf(f, "warning        %s\n", t->file.loaded.warnings[i]);
     for (uint32_t i = 0; i < t->variants_n; i++)
         fprintf(f, "%-14c %s\n", letter(i), t->variants[i].name);
     (void)fflush(f);

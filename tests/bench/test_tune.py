@@ -57,6 +57,23 @@ class Tune(TuneCase):
         self.assertIn("rounds did not fit into the --budget", done)
         self.assertNotIn("ignores", done)
 
+    def test_explain_prints_a_command_that_the_tool_takes(self):
+        path = self.directory() / "prod.conf"
+        path.write_text("fleet prod\nconsul-port 8500\n")
+        for load in ("--services 100", "--services 64 --watchers 1", "--services 0 --watchers 1",
+                     "--host-services 200", "--rate 1 --payload 8 --subscribers 1"):
+            with self.subTest(load):
+                text = subprocess.check_output(
+                    [lib.HEARSAYD, path, "--explain", "--nodes", "20", *load.split()], text=True)
+                self.assertIn("the nearest load", text)
+                words = shlex.split(re.search("^  (hearsay-bench --tune.*)", text, re.M)[1])
+                done = self.finish(self.begin(path.read_text(), *words[3:], "--budget", "1s"), 2)
+                self.assertIn("did not fit into the --budget", done)
+
+    def test_the_warnings_of_the_file_are_shown(self):
+        done = self.finish(self.begin("fleet prod\nbogus 1\n", "--nodes", 20, "--budget", "1s"), 2)
+        self.assertRegex(done, "warning +.*prod.conf:2: .*bogus")
+
     def test_a_bad_file_or_option_is_named(self):
         for lines, options, words in (
                 ("fleet prod\nmaxclients many\n", (), r"prod.conf:2: .*maxclients"),
