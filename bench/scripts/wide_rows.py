@@ -84,6 +84,7 @@ GET /api/view?sort=zone
 GET /api/view?q=$member
 GET /api/view?node=$id
 GET /api/view?service=$service
+GET /api/moment?at=0
 GET /api/services
 GET /api/services?service=$service
 GET /api/services?tag=no-such

@@ -14,7 +14,8 @@ CALLS = [
     ("config", "get", "port"), ("config", "set", "cluster-node-timeout", "5000"), ("services",),
     ("drain",), ("undrain",), ("watch", "web", "--", "true"), ("publish", "news", "hello"),
     ("ask", "news", "hello"), ("answer", "news", "--", "true"), ("leave", "--yes"), ("keys",),
-    ("pause", "1m"), ("resume",), ("forget", "SELF"),
+    ("pause", "1m"), ("resume",), ("forget", "SELF"), ("checks",),
+    ("probe", "disk", "--interval", "1s", "--", "true"),
 ]
 READS = {"cluster|info", "cluster|nodes", "cluster|myid", "config|resetstat", "info"}
 
