@@ -253,8 +253,10 @@ class Changes(AskCase):
         seed = self.node("--fleet", "asks").start()
         self.subscribe(seed, "c")
         asker = self.begin(node, "c", "m", "TIMEOUT", LONG_MS)
-        self.assertEqual(node.call("PUBLISH", "c", "m"), 1)
+        publisher = self.enterContext(node.client())
+        publisher.send(resp.encode("PUBLISH", "c", "m"))
         seed.call("CLUSTER", "MEET", "127.0.0.1", node.port)
+        self.assertEqual(publisher.read(), 1)
         self.assertEqual(result(asker.read())["confirmed"], 2)
         self.assertEqual(counting.read(), ["c", 2])
 

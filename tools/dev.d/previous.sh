@@ -5,8 +5,9 @@ PREVIOUS_RELEASE=2ad2d770034cf5eef43dc35c9401ed16a954dfab # update it after each
 PREVIOUS_TREE=$ROOT/build/releases/$PREVIOUS_RELEASE
 PREVIOUS_HEARSAYD=$PREVIOUS_TREE/build/hearsayd
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
-# These compare with the old manual, or test the CPU model that --explain no longer has.
-PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install|explain_cpu))$'
+# These compare with the old manual, or test what the changelog withdraws: the CPU model of
+# --explain, and the rule by which seeds rejected a member.
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install|explain_cpu)|discovery_exclusion)$'
 # CI runs these. They read the replies and the output that a fleet's scripts depend on.
 PREVIOUS_QUICK=(ctl/test_members.py ctl/test_status.py discovery/test_services.py
     discovery/test_dns.py)
