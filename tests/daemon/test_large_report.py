@@ -31,7 +31,15 @@ class LargeReport(FleetCase):
                          stdout=subprocess.DEVNULL)
         self.addCleanup(load.wait)
         self.addCleanup(load.kill)
-        self.wait(lambda: "instance-fails" in str(report(node)))  # the changes have begun
+        # The changes begin once the tool and the node agree, which a further member would prevent.
+        failures = set()
+
+        def has_changed():
+            failures.update(repr(p) for p in report(node)["problems"]
+                            if p["code"] == "instance-fails")
+            return len(failures) >= 3
+
+        self.wait(has_changed)
         self.assertGreater(report(node)["known"], 512)
         lost = self.node(*FLEET, *join(node)).start()
         lost_id = my_id(lost)
