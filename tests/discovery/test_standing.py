@@ -48,6 +48,8 @@ class Standing(DiscoveryCase):
         self.member(1, "--service", "web", 80, "none")
         stranger = self.member(2, "--fleet", "other", "--service", "db", 80, "none",
                                "--service-hold-time", "1s")
+        self.assertIn(UNJOINED, ctl(stranger, "publish", "news", "x").stderr)
+        self.assertNotIn("publishers-wait", str(stranger.call("HEARSAY", "STATUS")))
         self.assertIn(UNJOINED, str(stranger.call("PUBLISH", "news", "x")))
         self.becomes(lambda: answers(stranger, "db.service.hearsay"), hosts(2))
         self.assertEqual(status(stranger, WEB), "SERVFAIL")

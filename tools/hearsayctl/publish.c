@@ -1,11 +1,14 @@
 /* publish.c - the publish command: PUBLISH for hosts without redis-cli. */
 #include "ctl.h"
 
+enum { JOIN_MS = 10000 }; /* a starting member holds a PUBLISH for up to this time */
+
 enum exit_status run_publish(const struct options *o)
 {
     struct server s;
 
     server_open_hearsayd(&s, o);
+    s.remote.reply_ms += JOIN_MS;
     struct hs_reply receivers = server_call(&s, WORDS("PUBLISH", o->args[0], o->args[1]));
 
     if (receivers.type != HS_REPLY_INTEGER)

@@ -62,7 +62,9 @@ static void review_broadcasts(struct hs_owner *o)
         t->shown.awaits_relay = is_relay && !awaits_link;
         t->shown.awaited = awaited != NULL ? *awaited : (struct hs_node_id){{0}};
     }
-    weigh(o, &t->shown.publishers_wait, &t->wait_ms, o->publishes != NULL);
+    /* A starting member holds publishers for its join, and not for lack of capacity. */
+    weigh(o, &t->shown.publishers_wait, &t->wait_ms,
+          o->publishes != NULL && hs_core_standing(o->core) != HS_OWN_STARTING);
     weigh(o, &t->shown.subscribers_lag, &t->backlog_ms, o->has_backlog);
     weigh(o, &t->shown.peer_lags, &t->lag_ms, lagging != NULL);
 }
