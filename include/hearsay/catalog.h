@@ -56,7 +56,7 @@ struct hs_instance {
     uint16_t node; /* an index into the topology's nodes */
     uint16_t port, result;
     uint8_t index;         /* among the instances of its member */
-    unsigned standing : 3; /* enum hs_standing */
+    unsigned standing : 6; /* enum hs_standing; wide, so that the structure has no padding */
     bool has_address : 1;  /* of its own, in place of the member's */
     bool is_ipv6 : 1;
     /* In network order, or 0 for none. With this copy, an A answer reads no member's entry. */
