@@ -36,7 +36,7 @@ function noteElements({status, drained, problems = [], release, from_ms: fromMs,
     .map((note) => el('p', {class: 'note', title: note}, note));
 }
 
-const periodWords = (fromMs, untilMs) => untilMs ? `from ${clock(fromMs)} until ${clock(untilMs)}` : `since ${clock(fromMs)}`;
+const periodWords = (fromMs, untilMs) => untilMs ? `seen from ${clock(fromMs)} until ${clock(untilMs)}` : `seen since ${clock(fromMs)}`;
 
 function memberRow(node) {
   const status = node.status === 'ok' && isStale() ? 'unknown'

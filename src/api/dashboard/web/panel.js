@@ -64,7 +64,7 @@ function pastPanel(view, node) {
   const {witnessed, hasChosen} = view.moment, id = page.state.node, known = node || page.present.nodes.get(id);
   const title = el('h2', {id: 'panel-title'}, known ? nameOf(known) : past.names.get(id) || id.slice(0, 8));
   if (node)
-    return [headingOf(node), title, el('p', {class: 'why'}, `It had this state ${periodWords(node.from_ms, node.until_ms)}.`),
+    return [headingOf(node), title, el('p', {class: 'why'}, `This state was ${periodWords(node.from_ms, node.until_ms)}.`),
       rows([['Address', node.address], ...node.zone ? [['Zone', node.zone]] : [], ['ID', el('span', {class: 'copies'}, copyable(id, 'the ID'))]])];
   return [title, el('p', {class: 'why'}, !hasChosen ? 'Loading' : witnessed ? `It was not seen down at ${clock(view.taken_ms)}.` : 'Its state at that time is unknown.')];
 }
