@@ -70,22 +70,26 @@ static void add_unwatched(struct timeline *t, int64_t from_ms, int64_t until_ms)
     add_closed(t, &(struct hs_down){.from_ms = from_ms}, until_ms);
 }
 
-/* After a step back, one time of the clock stands for two moments, so the past is forgotten. */
-static void start_again(struct timeline *t, int64_t now_ms)
+/* After a step back, the clock repeats some times, so what was seen at those times is forgotten. */
+static void cut_at(struct timeline *t, int64_t now_ms)
 {
-    t->closed_n = 0;
-    t->since_ms = now_ms + SETTLE_MS;
-    t->unwatched_ms = hs_min(t->unwatched_ms, now_ms);
+    for (uint64_t i = 0; i < t->closed_n && i < HS_TIMELINE_MAX; i++)
+        t->closed[i].until_ms = hs_min(t->closed[i].until_ms, now_ms);
     for (uint32_t ix = 0; ix < t->open_max; ix++)
         if (t->states[ix] != HS_DOWN_NO)
-            t->open[ix].from_ms = now_ms;
+            t->open[ix].from_ms = hs_min(t->open[ix].from_ms, now_ms);
+    t->since_ms = hs_min(t->since_ms, now_ms + SETTLE_MS);
+    t->unwatched_ms = hs_min(t->unwatched_ms, now_ms);
+    add_unwatched(t, now_ms, now_ms + SETTLE_MS);
 }
 
 void timeline_published(struct timeline *t, int64_t now_ms)
 {
     hs_lock_take(t->lock);
-    if (t->since_ms == 0 || now_ms < t->published_ms - CLOCK_BACK_MS)
-        start_again(t, now_ms);
+    if (t->since_ms == 0)
+        t->since_ms = now_ms + SETTLE_MS;
+    else if (now_ms < t->published_ms - CLOCK_BACK_MS)
+        cut_at(t, now_ms);
     else if (now_ms - t->published_ms > PAUSE_MS)
         add_unwatched(t, t->published_ms, now_ms + SETTLE_MS);
     t->published_ms = now_ms;

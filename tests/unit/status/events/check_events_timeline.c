@@ -112,7 +112,7 @@ TEST(each_moment_is_right_or_unknown_and_the_oldest_give_way, .loops = 3)
     ck_assert_uint_gt(known_n, HS_TIMELINE_MAX / NODES);
 }
 
-TEST(a_step_back_of_the_clock_forgets_the_past_but_not_who_is_down)
+TEST(a_step_back_of_the_clock_forgets_the_repeated_times_but_not_who_is_down)
 {
     const int64_t back_ms = START_MS - 5000;
 
@@ -133,6 +133,22 @@ TEST(a_step_back_of_the_clock_forgets_the_past_but_not_who_is_down)
     }
     hs_events_moment(w, START_MS + PAUSE_MS, NULL, &moment); /* the owner has stalled */
     ck_assert(!moment.is_known);
+}
+
+TEST(a_step_back_of_the_clock_keeps_the_earlier_times)
+{
+    views[0]->nodes_n = 1;
+    for (int64_t s = 0; s <= 20; s++) {
+        views[0]->nodes[0] = member(0, s >= 5 && s < 19 ? HS_DOWN_FAILED : HS_DOWN_NO);
+        publish(START_MS + s * 1000, true);
+    }
+    for (int64_t s = 10; s <= 20; s++)
+        publish(START_MS + s * 1000, true);
+    for (int64_t s = 2; s <= 20; s++) {
+        hs_events_moment(w, START_MS + s * 1000, NULL, &moment);
+        ck_assert(moment.is_known == (s < 10 || s >= 12));
+        ck_assert_uint_eq(moment.counts[HS_DOWN_FAILED], s >= 5 && s < 10);
+    }
 }
 
 FIXTURE(.setup = setup, .teardown = teardown);
