@@ -20,10 +20,7 @@
 /* With a service's name, the pub/sub channel that has a message when the service changes. */
 #define HS_SERVICE_CHANNEL "__hearsay__:service:"
 
-/* The service and the ID under which a member announces its Consul API. */
-#define HS_API_SERVICE "consul"
-
-/* Whether the loss of a service's last instance is an outage. Nobody has ordered the API's service,
+/* Whether the loss of a service's last instance is an outage. Nobody has ordered HS_API_SERVICE,
  * and each client has its own member. */
 static inline bool hs_catalog_is_needed(const char *name)
 {

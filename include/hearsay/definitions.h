@@ -14,6 +14,9 @@
 
 #include <stdatomic.h>
 
+/* The service and the ID under which a member announces its Consul API. */
+#define HS_API_SERVICE "consul"
+
 enum {
     HS_INSTANCES_MAX = 256,
     HS_NARROW_INSTANCES_MAX = 64, /* see hs_definitions_are_narrow() */

@@ -1,8 +1,6 @@
 /* handover.c - gives the worker the registry's state, and reports the progress of changes. */
 #include "registry_int.h"
 
-#include "hearsay/catalog.h"
-
 /* Each instance announces the reason of a drain, if all of them have room for it. Overwrites the
  * scratch buffer. */
 static struct hs_definitions *create_public(struct hs_registry *r)
