@@ -63,7 +63,7 @@ static const struct option {
     {"bottleneck", BANDWIDTH, FIELD(bottleneck_kb_s), 1, UINT32_MAX,
      "the bandwidth between two zones, such as 2500KB/s"},
     {"queue", TIME_US, FIELD(queue_us), 0, 10 * SECOND, "the queue of the bottleneck, at most 10s"},
-    {NULL},
+    {0},
 };
 
 static bool set_option(const struct option *row, const char *value, struct hs_sim_opts *o)
