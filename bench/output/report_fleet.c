@@ -218,7 +218,7 @@ static void json_limit(struct hs_buffer *out, const struct options *o, const str
         report_json_limit(out, r->fleet.limit);
 }
 
-/* The CPU time of messages cannot be told from that of changes. */
+/* NAN if the run also had messages, because the target reports one CPU time for both loads. */
 static double cost_of_change_us(const struct result *r)
 {
     bool is_mixed = r->counts[N_MESSAGES] > 0 && r->counts[N_CHANGES] > 0;
